@@ -204,10 +204,9 @@ impl Route {
                     usize::try_from(seq).ok()?.wrapping_mul(BATCH as usize).wrapping_add(index)
                         % PAYEES,
                 )?;
-                Some(
-                    Payment::new(self.network, payer.public(), Seq(seq), *payee, Amount(1))
-                        .sign(payer),
-                )
+                let payment =
+                    Payment::new(self.network, payer.public(), Seq(seq), *payee, Amount(1));
+                Some(Payment { request: smt_client::new_id(), ..payment }.sign(payer))
             };
             self.payers.iter().enumerate().filter_map(pay).collect::<Vec<_>>()
         };

@@ -141,6 +141,7 @@ impl Client {
                 let number = next(&mut self.payment);
                 let payment =
                     Payment::new(self.network, self.key.public(), number, self.payee, Amount(1));
+                let payment = Payment { request: smt_client::new_id(), ..payment };
                 let payment = hex::encode(payment.sign(&self.key).to_bytes());
                 (
                     "smt_submitTransaction",

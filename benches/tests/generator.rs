@@ -67,14 +67,15 @@ fn generate(rules: Rules, settle: Duration) -> [f64; 2] {
         .build();
     let fake = fake.unwrap();
     let rpc = fake.block_on(serve());
-    let plan = Plan { seed: 1, cross_share: 0.0, hot_share: 0.0, hot_accounts: 0 };
+    let plan =
+        Plan { seed: 1, cross_share: 0.0, hot_share: 0.0, hot_accounts: 0, id_age: Duration::ZERO };
     let key = |i: u32| {
         let mut seed = [1; 32];
         seed[..4].copy_from_slice(&i.to_le_bytes());
         vec![SecretKey::from_seed(seed)]
     };
     let mut accounts = Accounts::derive(NetworkId(1), 0, 5_000, plan, key);
-    accounts.sign_ahead(SECONDS * 10_000, u64::MAX);
+    accounts.sign_ahead(SECONDS * 10_000, u64::MAX, Duration::from_secs(SECONDS));
     let sockets = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
         .thread_name("sockets")

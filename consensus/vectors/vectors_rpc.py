@@ -224,7 +224,7 @@ def verify_receipt(H, data, committee, shard, network, keys):
     r.take(8 + 32 + 8)
     memo = r.number(4)
     need(memo <= 64, "memo too long")
-    r.take(memo + 8)
+    r.take(memo + 16)
     payment = r.since(start)
     signature = r.take(64)
     signed = r.since(start)
@@ -568,9 +568,9 @@ def check_example(text):
     same("payer's shard at levels 0, 1, 2, 9", ", ".join(words))
 
     def payment(seq):
-        return (
-            le(7, 4) + payer_key + le(seq, 8) + payee + le(1000, 8) + le(3, 4) + b"tea" + le(0, 8)
-        )
+        terms = payee + le(1000, 8) + le(3, 4) + b"tea"
+        request = bytes.fromhex("01a2ce8bd40071238456789abcdef012")
+        return le(7, 4) + payer_key + le(seq, 8) + terms + request
 
     unsigned = payment(0)
     identity = H("Payment", unsigned)

@@ -52,7 +52,9 @@ DOMAINS = {
     "Handshake": "handshake",
     "Operation": "operation",
     "Record": "history record",
-    "IdempotencyKey": "idempotency key",
+    "RequestLane": "request lane",
+    "Arguments": "arguments",
+    "Verdict": "verdict",
     "EntryItem": "log item",
     "EntryHeader": "log entry",
     "LogVote": "log vote",
@@ -80,7 +82,9 @@ def context(text, date="2026-11-20"):
 def context_of(domain):
     if domain == "Login":
         return context(DOMAINS[domain], "2026-12-28")
-    if domain in ("Record", "IdempotencyKey"):
+    if domain in ("RequestLane", "Arguments", "Verdict"):
+        return context(DOMAINS[domain], "2027-01-03")
+    if domain == "Record":
         return context(DOMAINS[domain], "2026-12-30")
     return context(DOMAINS[domain], "2026-12-22") if domain in LATER else context(DOMAINS[domain])
 
@@ -569,12 +573,12 @@ def payments():
     home = trits(digest("Address", ed_public(seeds[0])), 1)
     payers = [seed for seed in seeds if trits(digest("Address", ed_public(seed)), 1) == home][:3]
     fields = [
-        (0, 1, b"", 0),
-        (3, 2**64 - 1, bytes(range(64)), 2**40),
-        (2**63, 1_000_000, "für 7 €".encode(), 17),
+        (0, 1, b"", bytes(16)),
+        (3, 2**64 - 1, bytes(range(64)), bytes.fromhex("ffffffffffff7fffbfffffffffffffff")),
+        (2**63, 1_000_000, "für 7 €".encode(), bytes.fromhex("017f22e279b07cc398c4dc0c0c07398f")),
     ]
     rows = []
-    for seed, (seq, amount, memo, nonce) in zip(payers, fields):
+    for seed, (seq, amount, memo, request) in zip(payers, fields):
         payee = digest("Address", ed_public(bytes([0x55]) * 32))
         body = (
             u32(NETWORK)
@@ -583,7 +587,7 @@ def payments():
             + payee
             + u64(amount)
             + many(map(u8, memo))
-            + u64(nonce)
+            + request
         )
         name = digest("Payment", body)
         signature = ed_sign(seed, name)
@@ -596,7 +600,9 @@ def payments():
                 "payee": payee.hex(),
                 "amount": str(amount),
                 "memo": memo.hex(),
-                "nonce": str(nonce),
+                "request": request.hex(),
+                "lane": str(int.from_bytes(digest("RequestLane", request)[:8], "little")),
+                "expires_us": str(int.from_bytes(request[:6], "big") * 1000 + 300_000_000),
                 "id": name.hex(),
                 "bytes": (body + signature).hex(),
                 "leaf": digest("BatchLeaf", body + signature).hex(),

@@ -147,8 +147,10 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             signed(&flags.signer, &|session, key| replies::retry(session, key, flags))
         }
         Action::Call(flags) => {
-            let session = session()?;
-            call::run(&session, flags, || key(&session, &flags.signer))
+            let run = |session| call::run(&session, flags, || key(&session, &flags.signer));
+            let (dir, start) = (choice.dir().unwrap_or_default(), call::terms_start(flags));
+            // An early failure must not look final if an earlier command may have signed the call.
+            session().and_then(run).map_err(|failure| flags.once.guard(&dir, &start, failure))
         }
         // `read_with_login` loads the key and logs in only if the node demands a login.
         Action::Watch(flags) => session()?

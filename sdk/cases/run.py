@@ -14,7 +14,7 @@ from pathlib import Path
 
 import sampler_client as generated
 from sampler_client import Sample, Sampler
-from smt_client import Connection, Key, Payout, SmtError, Wallet, rows
+from smt_client import Connection, Key, Payout, SmtError, Wallet, new_id, rows
 
 MIXTURE = generated.Mixture(
     wide=(1, 2**128 - 1, -(2**64), -(2**127)),
@@ -55,31 +55,26 @@ def verified(payment):
     }
     return (
         {name: getattr(payment, name) for name in ("id", "payer", "payee", "amount", "seq")}
-        | {"memo": payment.memo_text}
+        | {"memo": payment.memo_text, "request_id": payment.request_id}
         | reply
     )
 
 
 def paid(payment):
     if isinstance(payment, SmtError):
-        return {"fails": payment.kind}
+        return {"fails": payment.kind, "final": payment.final}
     return verified(payment) | {
         "receipt": payment.receipt.hex(),
-        "key": payment.idempotency_key,
         "replayed": payment.replayed,
     }
 
 
 def payouts(lines):
-    return [
-        Payout(payee=payee, amount=amount, memo=memo, idempotency_key=key)
-        for payee, amount, memo, key in lines
-    ]
+    return [Payout(payee=to, amount=amount, memo=memo, id=id) for to, amount, memo, id in lines]
 
 
-def listed(payment):
-    fields = {name: getattr(payment, name) for name in ("id", "payee", "amount", "seq")}
-    return fields | {"memo": payment.memo.decode(errors="replace"), "key": payment.idempotency_key}
+def used(payment):
+    return {name: getattr(payment, name) for name in ("id", "request_id", "seq", "state")}
 
 
 def outcome(answer):
@@ -87,15 +82,15 @@ def outcome(answer):
 
 
 class Runner:
-    connection = timeout = period = incoming = None
+    connection = timeout = incoming = None
 
-    def connect(self, endpoints, genesis, secret, object, folder, calls, signer, own_gas=False):
+    def connect(self, endpoints, genesis, secret, object, signer, own_gas=False):
         self.close()
-        self.endpoints, self.genesis, self.object, self.folder = endpoints, genesis, object, folder
+        self.endpoints, self.genesis, self.object = endpoints, genesis, object
         self.signer = Key(secret) if signer == "key" else Foreign(Key(secret), signer == "wrong")
-        self.connection = Connection(endpoints, genesis, journal=folder if calls else None)
+        self.connection = Connection(endpoints, genesis)
         self.sampler = Sampler(self.connection, object, self.signer, own_gas=own_gas)
-        self.wallet = Wallet(self.connection, self.signer, folder)
+        self.wallet = Wallet(self.connection, self.signer)
 
     def close(self):
         if self.connection:
@@ -107,8 +102,8 @@ class Runner:
                 self.connect(**settings)
             case "timeout", milliseconds:
                 self.timeout = None if milliseconds is None else milliseconds / 1000
-            case "period", milliseconds:
-                self.period = None if milliseconds is None else milliseconds / 1000
+            case ["new id"]:
+                return new_id()
             case ["close"]:
                 self.close()
             case "address", secret:
@@ -136,8 +131,8 @@ class Runner:
                 return sampler.total().get(timeout=timeout)
             case ["confirmed total"]:
                 return sampler.total().confirmed()
-            case "add", by:
-                return sampler.add(by, timeout=timeout)
+            case "add", by, *id:
+                return sampler.add(by, id=id[0] if id else None, timeout=timeout)
             case ["add without key"]:
                 return Sampler(connection, self.object).add(1)
             case "add together", count:
@@ -150,8 +145,8 @@ class Runner:
                             ).add(1),
                         )
                     )
-            case "refuse", word:
-                return sampler.refuse(word, timeout=timeout)
+            case "refuse", word, *id:
+                return sampler.refuse(word, id=id[0] if id else None, timeout=timeout)
             case "ring", name, times:
                 return sampler.ring(name, times)
             case "paid", memo:
@@ -168,10 +163,8 @@ class Runner:
                 )
             case "hand over", object, owner:
                 connection.hand_over(object, owner, self.signer)
-            case ["open calls"]:
-                return len(connection.open_calls())
-            case ["finish calls"]:
-                return [outcome(answer) for _, answer in connection.finish_calls(timeout=timeout)]
+            case "new id near", address:
+                return connection.new_id(address)
             case _:
                 return self.use_gas(step)
 
@@ -272,25 +265,10 @@ class Runner:
                 return wallet.payable()
             case ["balance"]:
                 return wallet.balance()
-            case "pay", payee, amount, memo, wait, key:
-                return paid(
-                    wallet.pay(
-                        payee,
-                        amount,
-                        memo,
-                        wait,
-                        idempotency_key=key,
-                        idempotency_period=self.period,
-                        timeout=timeout,
-                    )
-                )
+            case "pay", payee, amount, memo, wait, id:
+                return paid(wallet.pay(payee, amount, memo, wait, id=id, timeout=timeout))
             case "pay many", lines:
-                return [
-                    paid(result)
-                    for result in wallet.pay_many(
-                        payouts(lines), idempotency_period=self.period, timeout=timeout
-                    )
-                ]
+                return [paid(result) for result in wallet.pay_many(payouts(lines), timeout=timeout)]
             case "time many", lines:
                 many, start = payouts(lines), time.perf_counter()
                 for result in wallet.pay_many(many):
@@ -299,27 +277,25 @@ class Runner:
                 return 1000 * (time.perf_counter() - start)
             case "time each", lines:
                 start = time.perf_counter()
-                for payee, amount, memo, key in lines:
-                    wallet.pay(payee, amount, memo, idempotency_key=key)
+                for payee, amount, memo, id in lines:
+                    wallet.pay(payee, amount, memo, id=id)
                 return 1000 * (time.perf_counter() - start)
-            case "buy", item, amount, key:
-                return self.sampler.buy(item, pay=amount or 0, idempotency_key=key, timeout=timeout)
+            case "buy", item, amount, id:
+                return self.sampler.buy(item, pay=amount or 0, id=id, timeout=timeout)
             case "pay out", payee, amount:
                 self.sampler.pay_out(payee, amount)
-            case "pay together", count, payee, amount, memo, key:
-                wallets = [Wallet(connection, self.signer, self.folder) for _ in range(count)]
+            case "pay together", count, payee, amount, memo, id:
+                wallets = [Wallet(connection, self.signer) for _ in range(count)]
                 return together(
                     count,
                     lambda at: paid(
-                        wallets[at].pay(
-                            payee, amount, memo, "final", idempotency_key=key, timeout=timeout
-                        )
+                        wallets[at].pay(payee, amount, memo, "final", id=id, timeout=timeout)
                     ),
                 )
-            case ["open payments"]:
-                return [listed(payment) for payment in wallet.open_payments()]
-            case ["finish payments"]:
-                return [paid(result) for _, result in wallet.finish_payments(timeout=timeout)]
+            case "cancel", id:
+                return used(wallet.cancel(id, timeout=timeout))
+            case "revoke", id:
+                return used(wallet.revoke(id, timeout=timeout))
             case ["history"]:
                 return [entry.id for entry in wallet.history()]
             case "incoming", address, after:
@@ -351,8 +327,7 @@ for line in sys.stdin.buffer:
     try:
         result = {"gives": runner.do(json.loads(line))}
     except SmtError as error:
-        result = {"fails": error.kind} | {
-            name: getattr(error, name) for name in ("message", "retryable", "refused", "details")
-        }
+        names = "message", "retryable", "final", "refused", "details"
+        result = {"fails": error.kind} | {name: getattr(error, name) for name in names}
     print(json.dumps(result), flush=True)
 runner.close()

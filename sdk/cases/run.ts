@@ -9,8 +9,8 @@ import { type Mixture, type Sample, Sampler } from "./Sampler.js";
 import {
   Connection,
   type FinalPayment,
-  Journal,
   Key,
+  newId,
   type ObjectEvent,
   type Operation,
   type Payment,
@@ -18,6 +18,7 @@ import {
 import {
   type PresenceSession,
   rows,
+  type Settlement,
   type Signer,
   SmtError,
   type Stage,
@@ -30,8 +31,6 @@ interface Settings {
   genesis: string | null;
   secret: string;
   object: string;
-  folder: string;
-  calls: boolean;
   signer: "key" | "foreign" | "wrong";
   own_gas?: boolean;
 }
@@ -64,7 +63,6 @@ let connection: Connection;
 let sampler: Sampler;
 let wallet: Wallet;
 let timeout: number | undefined;
-let idempotencyPeriod: number | undefined;
 let totals: Follower<number>;
 let callers: Follower<[string, number]>;
 let session: PresenceSession<string>;
@@ -76,10 +74,8 @@ const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 const together = <T>(length: number, work: (at: number) => Promise<T>) =>
   Promise.all(Array.from({ length }, (_, at) => work(at)));
 
-function connect(endpoints: string[]): Connection {
-  const journal = settings.calls ? Journal.inFolder(settings.folder) : undefined;
-  return new Connection(endpoints, { genesis: settings.genesis ?? undefined, journal, WebSocket });
-}
+const connect = (endpoints: string[]) =>
+  new Connection(endpoints, { genesis: settings.genesis ?? undefined, WebSocket });
 
 function signerOf({ secret, signer }: Settings): Signer {
   const key = Key.import(secret);
@@ -91,23 +87,27 @@ function signerOf({ secret, signer }: Settings): Signer {
       };
 }
 
-const newWallet = () =>
-  new Wallet(connection, signer, { journal: Journal.inFolder(settings.folder) });
-const verified = ({ id, payer, payee, amount, memoText, seq, answer, refusal }: FinalPayment) => ({
-  id,
-  payer,
-  payee,
-  amount,
-  memo: memoText,
-  seq,
-  answer: answer ? hex(answer) : null,
-  refusal: refusal?.kind ?? null,
+const verified = (payment: FinalPayment) => ({
+  id: payment.id,
+  request_id: payment.requestId ?? null,
+  payer: payment.payer,
+  payee: payment.payee,
+  amount: payment.amount,
+  memo: payment.memoText,
+  seq: payment.seq,
+  answer: payment.answer ? hex(payment.answer) : null,
+  refusal: payment.refusal?.kind ?? null,
 });
 const made = (payment: Payment) => ({
   ...verified(payment),
   receipt: payment.receipt,
-  key: payment.idempotencyKey ?? null,
   replayed: payment.replayed,
+});
+const settled = ({ id, requestId, seq, state }: Settlement) => ({
+  id,
+  request_id: requestId,
+  seq,
+  state,
 });
 
 const pay = (
@@ -116,26 +116,15 @@ const pay = (
   amount: number,
   memo: string,
   wait: Stage | null,
-  key: string | null,
+  id: string | null,
 ) =>
   wallet
-    .pay(payee, BigInt(amount), {
-      memo,
-      wait: wait ?? undefined,
-      idempotencyKey: key ?? undefined,
-      idempotencyPeriod,
-      timeout,
-    })
+    .pay(payee, BigInt(amount), { memo, wait: wait ?? undefined, id: id ?? undefined, timeout })
     .then(made);
 
-type Line = [payee: string, amount: number, memo: string, key: string];
+type Line = [payee: string, amount: number, memo: string, id: string];
 const payouts = (lines: Line[]) =>
-  lines.map(([payee, amount, memo, idempotencyKey]) => ({
-    payee,
-    amount: BigInt(amount),
-    memo,
-    idempotencyKey,
-  }));
+  lines.map(([payee, amount, memo, id]) => ({ payee, amount: BigInt(amount), memo, id }));
 
 const verbs: Record<string, (...values: any[]) => unknown> = {
   connect: (given: Settings) => {
@@ -144,12 +133,13 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     signer = signerOf(settings);
     connection = connect(settings.endpoints);
     sampler = new Sampler(connection, settings.object, signer, { ownGas: settings.own_gas });
-    wallet = newWallet();
+    wallet = new Wallet(connection, signer);
   },
   timeout: (ms) => void (timeout = ms ?? undefined),
-  period: (ms) => void (idempotencyPeriod = ms ?? undefined),
   close: () => connection?.close(),
   address: (secret) => Key.import(secret).address("smtdev"),
+  "new id": newId,
+  "new id near": (address) => connection.newId(address),
 
   echo: async (address) => {
     const sample: Sample = {
@@ -187,7 +177,7 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   note: (text, times) => sampler.note(text.repeat(times)).then(({ text, likes }) => [text, likes]),
   total: () => sampler.total({ timeout }),
   "confirmed total": () => sampler.total().confirmed(),
-  add: (by) => sampler.add(by, { timeout }),
+  add: (by, id) => sampler.add(by, { id: id ?? undefined, timeout }),
   "add without key": () => new Sampler(connection, settings.object).add(1),
   "add together": async (count) => {
     const other = connect([...settings.endpoints].reverse());
@@ -196,7 +186,7 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     );
     return (await adding.finally(other.close)).sort((a, b) => a - b);
   },
-  refuse: (word) => sampler.refuse(word, { timeout }),
+  refuse: (word, id) => sampler.refuse(word, { id: id ?? undefined, timeout }),
   ring: (name, times) => sampler.ring(name, times),
   paid: (memo) => sampler.paid(memo),
   proof: async (key) => (await sampler.proofOf(key)).proof,
@@ -205,11 +195,6 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   "publish near": async (path, near) =>
     connection.create(await connection.publish(readFileSync(path), signer), signer, { near }),
   "hand over": (object, owner) => connection.handOver(object, owner, signer),
-  "open calls": async () => (await connection.openCalls()).length,
-  "finish calls": async () =>
-    (await connection.finishCalls({ timeout })).map(
-      ({ answer, error }) => error?.kind ?? hex(answer!),
-    ),
 
   "simulate add": async (by) => {
     const { answer, error, fuel, gas, price } = await sampler.simulate("add", by);
@@ -286,10 +271,12 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   faucet: (amount) => wallet.faucet(BigInt(amount)),
   payable: () => wallet.payable(),
   balance: () => wallet.balance(),
-  pay: (payee, amount, memo, wait, key) => pay(wallet, payee, amount, memo, wait, key),
+  pay: (payee, amount, memo, wait, id) => pay(wallet, payee, amount, memo, wait, id),
+  cancel: (id) => wallet.cancel(id, { timeout }).then(settled),
+  revoke: (id) => wallet.revoke(id, { timeout }).then(settled),
   "pay many": async (lines) =>
-    (await wallet.payMany(payouts(lines), { idempotencyPeriod, timeout })).map(
-      ({ payment, error }) => (error ? { fails: error.kind } : made(payment)),
+    (await wallet.payMany(payouts(lines), { timeout })).map(({ payment, error }) =>
+      error ? { fails: error.kind, final: error.final } : made(payment),
     ),
   "time many": async (lines) => {
     const [many, start] = [payouts(lines), performance.now()];
@@ -301,28 +288,19 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     for (const { payee, amount, ...options } of many) await wallet.pay(payee, amount, options);
     return performance.now() - start;
   },
-  buy: (item, amount, key) =>
+  buy: (item, amount, id) =>
     sampler.buy(BigInt(item), {
       pay: amount === null ? undefined : BigInt(amount),
-      idempotencyKey: key ?? undefined,
+      id: id ?? undefined,
       timeout,
     }),
   "pay out": (payee, amount) => sampler.payOut(payee, BigInt(amount)),
-  "pay together": (count, payee, amount, memo, key) =>
-    together(count, () => pay(newWallet(), payee, amount, memo, "final", key)),
-  "open payments": async () =>
-    (await wallet.openPayments()).map(({ id, payee, amount, memoText, seq, idempotencyKey }) => ({
-      id,
-      payee,
-      amount,
-      memo: memoText,
-      seq,
-      key: idempotencyKey ?? null,
-    })),
-  "finish payments": async () =>
-    (await wallet.finishPayments({ timeout })).map(({ payment, error }) =>
-      error ? { fails: error.kind } : made(payment!),
-    ),
+  "pay together": (count, payee, amount, memo, id) =>
+    together(count, () => {
+      // Wallets on one connection would share a queue, and so would not compete.
+      const own = connect(settings.endpoints);
+      return pay(new Wallet(own, signer), payee, amount, memo, "final", id).finally(own.close);
+    }),
   history: async () => {
     const ids = [];
     for await (const { id } of wallet.history()) ids.push(id);
@@ -345,6 +323,7 @@ async function outcomeOf([verb, ...values]: [string, ...unknown[]]): Promise<obj
     return {
       fails: error.kind,
       message: error.message,
+      final: error.final,
       retryable: error.retryable,
       refused: error.refused,
       details: error.details,

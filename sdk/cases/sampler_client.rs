@@ -111,6 +111,12 @@ impl Sampler {
         Self { object: self.object.with_timeout(timeout) }
     }
 
+    /// The same client, for one call with this request id. That call runs at most once.
+    #[must_use]
+    pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {
+        Self { object: self.object.with_id(id) }
+    }
+
     /// Creates an object of a published program, owned by the signer.
     pub async fn create(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, total: Option<i32>) -> smt_client::Result<Self> {
         connection.create_with(program, signer, &[&total]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
@@ -175,7 +181,7 @@ impl Sampler {
     }
 
     /// Sells an item for a hundred times its number.
-    pub fn buy(&self, item: u64, pay: smt_client::Pay) -> smt_client::Call<u64> {
+    pub fn buy(&self, item: u64, pay: u64) -> smt_client::Call<u64> {
         self.object.change_paying(40, &[&item], pay)
     }
 
@@ -218,6 +224,12 @@ pub mod blocking {
         #[must_use]
         pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {
             Self { object: self.object.with_timeout(timeout) }
+        }
+
+        /// The same client, for one call with this request id. That call runs at most once.
+        #[must_use]
+        pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {
+            Self { object: self.object.with_id(id) }
         }
 
         /// Creates an object of a published program, owned by the signer.
@@ -284,7 +296,7 @@ pub mod blocking {
         }
 
         /// Sells an item for a hundred times its number.
-        pub fn buy(&self, item: u64, pay: smt_client::Pay) -> smt_client::Result<u64> {
+        pub fn buy(&self, item: u64, pay: u64) -> smt_client::Result<u64> {
             self.object.change_paying(40, &[&item], pay)
         }
 

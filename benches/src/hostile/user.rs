@@ -151,7 +151,8 @@ impl User {
     pub(crate) fn pay(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<()> {
         let payment =
             Payment::new(self.network, self.key.public(), Seq(self.payments), payee, amount);
-        let payment = Payment { memo: Bounded::truncated(memo), ..payment }.sign(&self.key);
+        let (memo, request) = (Bounded::truncated(memo), smt_client::new_id());
+        let payment = Payment { memo, request, ..payment }.sign(&self.key);
         self.payments = self.payments.saturating_add(1);
         let params = json!({ "payment": hex::encode(payment.to_bytes()), "wait": "final" });
         Ok(self.client.call_value("smt_submitTransaction", params).map(drop)?)

@@ -1,13 +1,16 @@
 //! The load accounts: their keys, what each pays next, and what their balances must be in the end.
 //!
-//! Payment `seq` of an account follows from the run's seed, the account and the seq. So only the
-//! signature (64 bytes) of a payment signed in advance is kept, and a payment that is sent again
-//! has the same bytes.
+//! Payment `seq` of an account follows from the run's seed, the account, the seq and the time of
+//! its request id. So only the signature (64 bytes) of a payment signed in advance is kept. Its id
+//! is dated when the payment is expected to be sent, because replicas check recent ids faster.
 
 use std::collections::HashMap;
+use std::time::{Duration, UNIX_EPOCH};
 
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Amount, NetworkId, Payment, Seq, ShardAddress, Signature, SignedPayment};
+use smt_types::{
+    Address, Amount, NetworkId, Payment, RequestId, Seq, ShardAddress, Signature, SignedPayment,
+};
 
 /// Largest amount of one payment, base units.
 pub const AMOUNT_MAX: u64 = 100;
@@ -23,6 +26,8 @@ pub struct Plan {
     pub hot_share: f64,
     /// How many hot accounts a shard has.
     pub hot_accounts: u32,
+    /// How long before its payment a request id is dated.
+    pub id_age: Duration,
 }
 
 /// What a payment is, before it is signed.
@@ -50,9 +55,9 @@ pub struct Accounts {
     sent: Vec<u64>,
     received: Vec<u64>,
     signed: Signed,
-    /// The signatures of open payments that were not made in advance, by account. Sending a payment
-    /// again must be cheap.
-    signed_live: HashMap<u32, Signature>,
+    /// The time and the signature of each account's open payment. Sending a payment again must be
+    /// cheap, and must give the same bytes.
+    open: HashMap<u32, (u64, Signature)>,
 }
 
 /// Signatures made in advance: `per_account` of each account, from `from` on.
@@ -60,6 +65,10 @@ pub struct Accounts {
 struct Signed {
     per_account: usize,
     from: Vec<u64>,
+    /// The time of each account's first payment, in microseconds since 1970.
+    start_us: u64,
+    /// The time between two payments of one account.
+    gap_us: u64,
     signatures: Vec<Signature>,
 }
 
@@ -94,7 +103,7 @@ impl Accounts {
             sent: zeros.clone(),
             received: zeros,
             signed: Signed::default(),
-            signed_live: HashMap::new(),
+            open: HashMap::new(),
         }
     }
 
@@ -173,7 +182,7 @@ impl Accounts {
         Planned { payee, amount, cross }
     }
 
-    fn payment(&self, account: u32, seq: u64) -> Option<(Payment, &SecretKey)> {
+    fn payment(&self, account: u32, seq: u64, time_us: u64) -> Option<(Payment, &SecretKey)> {
         let key = self.keys.get(index(account))?;
         let planned = self.planned(account, seq);
         let payment = Payment::new(
@@ -183,43 +192,59 @@ impl Accounts {
             self.address(planned.payee),
             Amount(planned.amount),
         );
-        Some((payment, key))
+        let id_us = time_us.saturating_sub(micros(self.plan.id_age));
+        Some((
+            Payment { request: request_id(id_us, mix(u64::from(account) ^ mix(seq))), ..payment },
+            key,
+        ))
     }
 
     /// Signs the next payments of every account, so that `total` payments of the run (bounded by
-    /// `max`) find their signature made. Answers how many were signed.
-    pub fn sign_ahead(&mut self, total: u64, max: u64) -> u64 {
+    /// `max`), which are sent over `span`, find their signature made. Answers how many were signed.
+    pub fn sign_ahead(&mut self, total: u64, max: u64, span: Duration) -> u64 {
         let accounts = u64::from(self.len()).max(1);
         // One more than the mean: accounts are used in turn, but not in step.
         let wanted = total.div_ceil(accounts).saturating_add(1);
         let per_account = wanted.min(max.checked_div(accounts).unwrap_or(0));
-        let from = self.next_seq.clone();
+        let (from, gap_us) = (self.next_seq.clone(), micros(span).checked_div(wanted).unwrap_or(0));
+        let start_us = now_us();
         let indices: Vec<u32> = (0..self.len()).collect();
         let made = in_parallel(&indices, |account| {
             let first = from.get(index(*account)).copied().unwrap_or_default();
-            let sign =
-                |seq| self.payment(*account, seq).map(|(payment, key)| payment.sign(key).signature);
-            (first..first.saturating_add(per_account)).filter_map(sign).collect::<Vec<_>>()
+            let sign = |round: u64| {
+                let time_us = start_us.saturating_add(gap_us.saturating_mul(round));
+                let (payment, key) =
+                    self.payment(*account, first.saturating_add(round), time_us)?;
+                Some(payment.sign(key).signature)
+            };
+            (0..per_account).filter_map(sign).collect::<Vec<_>>()
         });
         let signatures: Vec<_> = made.into_iter().flatten().collect();
         let count = u64::try_from(signatures.len()).unwrap_or(u64::MAX);
-        self.signed =
-            Signed { per_account: usize::try_from(per_account).unwrap_or(0), from, signatures };
+        self.signed = Signed {
+            per_account: usize::try_from(per_account).unwrap_or(0),
+            from,
+            start_us,
+            gap_us,
+            signatures,
+        };
         count
     }
 
     /// The account's next payment, signed. `true` if the signature had to be made now.
     pub fn next_payment(&mut self, account: u32) -> Option<(SignedPayment, bool)> {
-        let seq = self.next_seq(account);
-        let (payment, key) = self.payment(account, seq)?;
-        if let Some(signature) =
-            self.signed.get(account, seq).or_else(|| self.signed_live.get(&account).copied())
-        {
-            return Some((SignedPayment { payment, signature }, false));
-        }
-        let signed = payment.sign(key);
-        self.signed_live.insert(account, signed.signature);
-        Some((signed, true))
+        let (seq, now_us) = (self.next_seq(account), now_us());
+        // An id from the future would cost the ledger a row of its state, so sign anew instead.
+        let ahead = || self.signed.get(account, seq).filter(|(time_us, _)| *time_us <= now_us);
+        let made = self.open.get(&account).copied().or_else(ahead);
+        let time_us = made.map_or(now_us, |(time_us, _)| time_us);
+        let (payment, key) = self.payment(account, seq, time_us)?;
+        let signed = match made {
+            Some((_, signature)) => SignedPayment { payment, signature },
+            None => payment.sign(key),
+        };
+        self.open.insert(account, (time_us, signed.signature));
+        Some((signed, made.is_none()))
     }
 
     /// The payment at the account's next seq is final: it counts, and the next one may go.
@@ -228,7 +253,7 @@ impl Accounts {
         add(&mut self.sent, account, planned.amount);
         add(&mut self.received, planned.payee, planned.amount);
         add(&mut self.next_seq, account, 1);
-        self.signed_live.remove(&account);
+        self.open.remove(&account);
     }
 
     /// How the balance must differ from the one at the start, apart from fees, and the next seq.
@@ -245,15 +270,29 @@ impl Accounts {
 }
 
 impl Signed {
-    fn get(&self, account: u32, seq: u64) -> Option<Signature> {
-        let first = self.from.get(index(account))?;
-        let offset = usize::try_from(seq.checked_sub(*first)?)
-            .ok()
-            .filter(|offset| *offset < self.per_account)?;
-        self.signatures
-            .get(index(account).checked_mul(self.per_account)?.checked_add(offset)?)
-            .copied()
+    /// The time and the signature of a payment.
+    fn get(&self, account: u32, seq: u64) -> Option<(u64, Signature)> {
+        let round = seq.checked_sub(*self.from.get(index(account))?)?;
+        let offset = usize::try_from(round).ok().filter(|offset| *offset < self.per_account)?;
+        let place = index(account).checked_mul(self.per_account)?.checked_add(offset)?;
+        let time_us = self.start_us.saturating_add(self.gap_us.saturating_mul(round));
+        Some((time_us, *self.signatures.get(place)?))
     }
+}
+
+/// A request id. `number` tells apart one payer's ids of a millisecond.
+fn request_id(time_us: u64, number: u64) -> RequestId {
+    let [a, b, c, d, e, f, g, h] = number.to_be_bytes();
+    // The version and the variant overwrite parts of the first and the third byte.
+    RequestId::new(time_us, [0, a, 0, b, c, d, e, f, g, h])
+}
+
+fn now_us() -> u64 {
+    micros(UNIX_EPOCH.elapsed().unwrap_or_default())
+}
+
+fn micros(time: Duration) -> u64 {
+    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
 fn index(account: u32) -> usize {
@@ -316,7 +355,7 @@ pub(crate) mod tests {
     }
 
     pub(crate) const PLAN: Plan =
-        Plan { seed: 3, cross_share: 0.0, hot_share: 0.0, hot_accounts: 0 };
+        Plan { seed: 3, cross_share: 0.0, hot_share: 0.0, hot_accounts: 0, id_age: Duration::ZERO };
 
     #[test]
     fn shares_are_as_asked_and_nobody_pays_himself() {
@@ -347,7 +386,7 @@ pub(crate) mod tests {
         let mut accounts = accounts(0, 3, PLAN);
         let (before, now) = accounts.next_payment(1).unwrap();
         assert!(now && before.is_signed());
-        assert_eq!(accounts.sign_ahead(6, 1_000), 9);
+        assert_eq!(accounts.sign_ahead(6, 1_000, Duration::ZERO), 9);
         let (after, now) = accounts.next_payment(1).unwrap();
         assert!(!now);
         assert_eq!(before, after);
@@ -359,7 +398,22 @@ pub(crate) mod tests {
         assert!(!accounts.next_payment(1).unwrap().1, "no payment is signed twice");
         assert!(!accounts.next_payment(2).unwrap().1);
         // The bound on memory wins.
-        assert_eq!(accounts.sign_ahead(1_000, 7), 6);
+        assert_eq!(accounts.sign_ahead(1_000, 7, Duration::ZERO), 6);
+    }
+
+    #[test]
+    fn ids_have_the_wanted_age_and_are_never_ahead() {
+        let hour = Duration::from_secs(3_600);
+        let mut accounts = accounts(0, 3, Plan { id_age: hour, ..PLAN });
+        accounts.sign_ahead(6, 1_000, hour);
+        let mut ids = std::collections::BTreeSet::new();
+        for _ in 0..5 {
+            let (signed, _) = accounts.next_payment(1).unwrap();
+            let id = signed.payment.request;
+            assert!(signed.is_signed() && id.is_version_7() && ids.insert(id));
+            assert_eq!(now_us().saturating_sub(id.time_us()) / 60_000_000, 60);
+            accounts.settle(1);
+        }
     }
 
     #[test]

@@ -7,7 +7,8 @@
 //! Generators share the key but no storage, and two different payments with one seq would block its
 //! account. So among several generators, the key's payment with seq s follows from s and the flags
 //! alone: it pays a fixed grant to treasury s mod N. A generator that needs money submits these
-//! payments up to its own turn, and others that do so at the same time submit the same bytes.
+//! payments up to its own turn, and others that do so at the same time submit the same bytes. So
+//! funding payments, which are not measured, have no request id.
 
 use std::time::Duration;
 
@@ -225,6 +226,8 @@ pub fn refund(access: &Access) -> Result<()> {
     )
 }
 
+/// Signs a payment with the nil id, so that generators that sign at the same seq of the key make
+/// the same payment. Funding goes by balances, so it needs no id to be repeated safely.
 fn sign(target: &Target, key: &SecretKey, seq: u64, payee: Address, amount: u64) -> SignedPayment {
     Payment::new(target.genesis.network, key.public(), Seq(seq), payee, Amount(amount)).sign(key)
 }

@@ -173,7 +173,7 @@ impl<'a> Session<'a> {
     /// # Errors
     /// A replica has ended, or another generator has not come.
     pub fn run(&mut self, step: &Step, name: &str) -> Result<Measured> {
-        let seconds = step.warm_up.saturating_add(step.duration).as_secs_f64();
+        let span = step.warm_up.saturating_add(step.duration);
         // What a closed loop will reach is not known. A guess is enough, because the rest is signed
         // live.
         let (guess, pulse) = match step.load {
@@ -186,10 +186,10 @@ impl<'a> Session<'a> {
                 ((to_f64(size) * 500.0).min(30_000.0 / self.shards), Duration::ZERO)
             }
         };
-        let total = to_u64(guess * self.shards * seconds);
+        let total = to_u64(guess * self.shards * span.as_secs_f64());
         if !self.options.live_signed {
             self.eyes.progress.begin(&format!("{name} (signing up to {total} payments first)"));
-            self.engine.ledger.accounts_mut().sign_ahead(total, self.options.pre_signed_max);
+            self.engine.ledger.accounts_mut().sign_ahead(total, self.options.pre_signed_max, span);
         }
         if let Some(peers) = &self.peers {
             peers.meet(self.engine.ledger.accounts_mut(), &mut self.eyes.progress)?;
@@ -212,7 +212,7 @@ impl<'a> Session<'a> {
             SystemTime::now().checked_sub(origin.elapsed()).unwrap_or(SystemTime::UNIX_EPOCH);
         self.eyes.meter.fill(&mut figures.seconds, origin);
         let waited = self.pressure.worst().saturating_sub(waited).as_secs_f64();
-        let socket_wait = waited / seconds.max(1e-9);
+        let socket_wait = waited / span.as_secs_f64().max(1e-9);
         let counts = (before, self.engine.ledger.counts());
         let measured = Measured { figures, used, counts, socket_wait, began, calls };
         self.best = self.best.max(measured.certified_per_second());

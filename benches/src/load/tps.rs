@@ -94,7 +94,13 @@ pub fn run(options: &Options) -> Result<Outcome> {
     report.accounts = format!("{} in {}", first_of(0).to_bech32(target.hrp()), target.hash);
     progress.begin(&format!("deriving {} accounts per shard", options.own_accounts()));
     let Options { seed, cross_share, hot_share, hot_accounts, .. } = *options;
-    let plan = Plan { seed, cross_share, hot_share, hot_accounts };
+    let plan = Plan {
+        seed,
+        cross_share,
+        hot_share,
+        hot_accounts,
+        id_age: std::time::Duration::from_secs(options.id_age),
+    };
     let own_keys = |index| keys(part.account(index));
     let mut accounts =
         Accounts::derive(target.genesis.network, level, options.own_accounts(), plan, own_keys);

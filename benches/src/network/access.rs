@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::{ArgGroup, Args};
 use serde::Serialize;
-use smt_client::journal::folder::default_folder;
 use smt_client::{EndpointUrl, InvalidUrl};
 use smt_types::crypto::SecretKey;
 use smt_wallet::keyring::Keyring;
@@ -102,7 +101,10 @@ impl Access {
     }
 
     fn wallet(&self) -> Result<PathBuf> {
-        self.wallet_dir.clone().or_else(default_folder).context("HOME is not set: use --wallet-dir")
+        self.wallet_dir
+            .clone()
+            .or_else(smt_wallet::default_dir)
+            .context("HOME is not set: use --wallet-dir")
     }
 }
 

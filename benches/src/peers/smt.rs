@@ -277,8 +277,8 @@ impl Protocol for Socket {
                     .public()
                     .address();
                 let key = self.shared.key(self.index)?;
-                let payment =
-                    Payment::new(network, key.public(), Seq(seq), payee, Amount(1)).sign(key);
+                let payment = Payment::new(network, key.public(), Seq(seq), payee, Amount(1));
+                let payment = Payment { request: smt_client::new_id(), ..payment }.sign(key);
                 rpc(
                     "smt_submitTransaction",
                     &json!({ "payment": HexBytes(payment.to_bytes()), "wait": "final" }),

@@ -182,8 +182,12 @@ domains! {
     /// A credit, or an operation's outcome and events. The hash is the key of its leaf in its
     /// epoch's transaction trie.
     Record = "smt 2026-12-30 history record";
-    /// A payer's key and an idempotency key. The first bytes of the hash are the payment's nonce.
-    IdempotencyKey = "smt 2026-12-30 idempotency key";
+    /// A request id. The first bytes of the hash are the lane of the call with that id.
+    RequestLane = "smt 2027-01-03 request lane";
+    /// The arguments of a call, as a verdict names them.
+    Arguments = "smt 2027-01-03 arguments";
+    /// A finding of what became of a call. Replicas sign the hash for a verdict.
+    Verdict = "smt 2027-01-03 verdict";
     /// An item of a log entry, as a leaf of the Merkle tree over the entry's items.
     EntryItem = "smt 2026-12-22 log item";
     /// A log entry's header. The sequencer signs the hash.

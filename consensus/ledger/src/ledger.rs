@@ -25,7 +25,7 @@ use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
     ApplyError, Arrivals, Column, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges,
-    Runner, Snapshot, Task, Unpaid, Write, recorded,
+    RequestKey, Runner, Snapshot, Task, Unpaid, Write, recorded,
 };
 use smt_consensus::routes::Routes;
 use smt_consensus::stored;
@@ -539,8 +539,13 @@ impl Ledger for ShardLedger {
             .map(|account| (account, plan.fees));
         let arrivals = Arrivals { joined: take(&mut plan.joined), paid: sent, fees };
         // Collect the changes to objects: the messages and replies that this cut delivers to them,
-        // and the effects of the cut's log entries.
-        let delivered = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
+        // the record of its request ids, and the effects of the cut's log entries.
+        let mut delivered = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
+        let used = arrivals.joined.iter().filter_map(|joined| {
+            let payment = payments.get(usize::try_from(joined.index).ok()?)?.payment;
+            Some((payment.used_id(), joined.slot.payer, joined.id))
+        });
+        delivered.append(&mut self.objects.record_ids(value.dense.time_us, used));
         let objects = self.objects.settle(value.log.end, delivered).at(value.dense.time_us);
         // List the credits for the history: those from other shards, those that objects have sent,
         // and one for the fees.
@@ -597,6 +602,16 @@ impl Ledger for ShardLedger {
 
     fn epoch(&self) -> Epoch {
         self.epoch
+    }
+
+    fn request_ids(&self) -> (u64, Vec<(RequestKey, PaymentId)>) {
+        let (newest_us, ahead) = self.objects.request_ids();
+        let keyed = |(id, payer, payment)| Some((RequestKey::new(&payer, id)?, payment));
+        (newest_us, ahead.filter_map(keyed).collect())
+    }
+
+    fn restarted_us(&self) -> u64 {
+        self.objects.restarted_us()
     }
 
     /// Returns the live state of a lane, or `None` if the lane's object does not exist.

@@ -21,6 +21,7 @@
 //! | | `queue`, `records` | each object's balance and waiting calls; the registry's state |
 //! | | `room` | which of a cut's messages fit into the objects' queues |
 //! | | `lanes` | the next seq of each lane of operations, until they have expired |
+//! | | `requests` | what a replica that starts from this state must know about payments' request ids |
 //! | | `journal` | what recent entries have changed, and what a getter has read |
 //! | one call | `bill`, `call` | what the fuel was spent on; context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
@@ -96,6 +97,7 @@ mod records;
 mod refills;
 mod registry;
 mod removal;
+mod requests;
 mod room;
 mod runs;
 mod sandbox;
@@ -138,6 +140,7 @@ pub use program::Program;
 pub use queue::{Failing, TIME_KEY};
 pub use records::{PART_BYTES, object_key, program_cost};
 pub use registry::{MAX_REGISTRY_FUEL, RegistryMethod};
+pub use requests::UsedId;
 pub use simulation::{Attempt, Simulated, Writes};
 pub use size::{OBJECT_BYTES, Quota, UNITS_KEY, Usage, compiled_cost, row_cost, units_for};
 pub use smt_types::proof::{trie_key, value_digest};

@@ -120,6 +120,11 @@ pub struct Params {
     /// Whether to index the payments of each account, for clients' queries. The protocol never
     /// reads that index, so replicas may differ in this setting.
     pub account_histories: bool,
+    /// How many request ids a replica remembers. It forgets the oldest beyond this number.
+    pub retain_ids: u64,
+    /// The age below which an id is remembered however many ids there are. Otherwise one payer
+    /// could make a replica refuse the ids that others are about to use.
+    pub ids_kept_us_min: u64,
 }
 
 impl Default for Params {
@@ -143,6 +148,8 @@ impl Default for Params {
             answer_bytes: ANSWER_BYTES,
             backlog_bytes: 64 << 20,
             account_histories: true,
+            retain_ids: 100_000_000,
+            ids_kept_us_min: 60_000_000,
         }
     }
 }

@@ -20,7 +20,7 @@ use smt_types::operation::Outcome;
 use smt_types::payment::FormError;
 use smt_types::{
     Address, Amount, Digest, Epoch, HandOver, OperationId, PaymentId, Reconfiguration,
-    ReplicaIndex, Seq, ShardAddress, SignedOperation, SignedPayment,
+    ReplicaIndex, RequestId, Seq, ShardAddress, SignedOperation, SignedPayment,
 };
 
 /// An id that the driver chooses for a client's request. The answer carries the same id.
@@ -126,6 +126,20 @@ pub enum Reject {
         seq: Seq,
         /// The payer's next seq.
         next: Seq,
+    },
+    /// Another payment of the same payer has used the request id.
+    #[error("payment {by} has used the request id {id}")]
+    IdUsed {
+        /// The request id.
+        id: RequestId,
+        /// The other payment.
+        by: PaymentId,
+    },
+    /// This replica, or too many others, cannot tell whether the request id has been used.
+    #[error("the request id {id} is older than the ids that replicas remember")]
+    IdTooOld {
+        /// The request id.
+        id: RequestId,
     },
     /// The seq is too far ahead for the payment to wait in the mempool.
     #[error("seq {got} is more than {ahead} ahead of the next, {next}")]

@@ -72,9 +72,11 @@ impl Job {
             }
         }
         // Index the operations by the objects that they have called, directly or through a program.
+        // Index each lane's first operation by that lane too, for verdicts.
         for (entry, executed) in self.entries.iter().zip(&executed) {
             let mut ordinals: BTreeMap<_, Vec<u64>> = BTreeMap::new();
             for (ran, item) in executed.with_items(entry) {
+                writes.extend(stored::put_first_attempt(item, ran.id));
                 for object in
                     item.object().into_iter().chain(ran.notes.calls.iter().map(|call| call.object))
                 {

@@ -1,8 +1,8 @@
 //! Writes the index by which queries find a payment from its id, its payer or its payee.
 //!
 //! The index consists of *rows*, which are key-value pairs in the store. A payment has one row for
-//! its id, and one in the *account history* of its payer and of its payee. Credits and fees have
-//! similar rows. An operator can turn account histories off
+//! its id, one for its request id, and one in the *account history* of its payer and of its payee.
+//! Credits and fees have similar rows. An operator can turn account histories off
 //! ([`Params::account_histories`](crate::Params)).
 //!
 //! Writing all those rows together with a cut would delay the writes that follow. So they are
@@ -18,7 +18,8 @@
 //! Until step 3 is committed, look-ups by id are answered from memory ([`UnindexedCut`]).
 
 use crate::context::{Cx, Timer};
-use crate::ports::{Column, Reader, Write, arrived, history_order, recorded};
+use crate::ports::{Column, JoinedPayment, Reader, Write, arrived, history_order, recorded};
+use crate::requests::Requests;
 use crate::stored::{self, HistoryRow};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -99,17 +100,6 @@ impl Manifest {
     }
 }
 
-/// The fields of a payment in a cut from which its index rows are made.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct JoinedPayment {
-    pub(crate) slot: Slot,
-    pub(crate) id: PaymentId,
-    pub(crate) payee: Address,
-    /// The index of the payment's batch among the cut's batches, and the payment's index in that
-    /// batch.
-    pub(crate) position: (u16, u16),
-}
-
 /// Returns whether a write belongs to the index. The node may delay such writes past later steps,
 /// but must keep their order among themselves.
 #[must_use]
@@ -117,17 +107,21 @@ pub fn is_deferrable(write: &Write) -> bool {
     match write.column {
         Column::Payment | Column::History | Column::Credited | Column::Indexed => true,
         Column::Unindexed => write.value.is_none(),
+        // A request id is deleted together with the write that raises the floor.
+        Column::Request => write.value.is_some(),
         _ => false,
     }
 }
 
 /// A compact description of an index row that is still to be written. The first field is an index
-/// into a list of `UnindexedCut`: `payments` for the first three variants, `credits` for the next
+/// into a list of `UnindexedCut`: `payments` for the first four variants, `credits` for the next
 /// two, and otherwise `paid`.
 #[derive(Clone, Copy, Debug)]
 enum Row {
     /// The row that maps a payment's id to its batch and epoch.
     Payment(u32),
+    /// The row that maps a payment's request id to the payment.
+    Request(u32),
     /// The history row of a payment's payer.
     Payer(u32),
     /// The history row of a payment's payee.
@@ -258,6 +252,7 @@ impl UnindexedCut {
             slot: payment.slot(),
             id: payment.id(),
             payee: payment.payee,
+            request: payment.used_id(),
             position,
         };
         let (payments, consumed) =
@@ -329,7 +324,12 @@ impl UnindexedCut {
     /// Deletes the next slice of this cut's index rows, for pruning. With the last slice it also
     /// deletes the manifest and the credits that the cut consumed, and returns `true`.
     pub(crate) fn delete_rows(&mut self, mut write: impl FnMut(Write)) -> bool {
-        let is_last = self.slice(|row| write(stored::delete(row.column, row.key)));
+        let is_last = self.slice(|row| {
+            // Request ids outlast their epoch.
+            if row.column != Column::Request {
+                write(stored::delete(row.column, row.key));
+            }
+        });
         if is_last {
             for (source, parcels) in &self.consumed {
                 let keys =
@@ -366,7 +366,7 @@ impl UnindexedCut {
     /// its id or address. A store writes sorted keys much faster. The order is descending, because
     /// slices are taken from the end.
     fn rows(&self) -> Vec<(u64, Row)> {
-        let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(3));
+        let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(4));
         let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
             if self.has_histories || column != Column::History {
                 rows.push((u64::from_be_bytes([column as u8, a, b, c, d, e, f, g]), row));
@@ -377,8 +377,15 @@ impl UnindexedCut {
         let mut received = 0u32..;
         for (payment, number) in self.payments.iter().zip(&mut received) {
             add(Column::Payment, payment.id.0.0, Row::Payment(number));
+            if !payment.request.is_nil() {
+                // Only the first bytes count, so the rest of the sort key can be anything.
+                let key =
+                    std::array::from_fn(|at| payment.request.0.get(at).map_or(0, |byte| *byte));
+                add(Column::Request, key, Row::Request(number));
+            }
             add(Column::History, payment.slot.payer.0, Row::Payer(number));
-            if self.shard.contains(&payment.payee) {
+            // A cancellation is a payment to oneself, and is listed only as outgoing.
+            if self.shard.contains(&payment.payee) && payment.payee != payment.slot.payer {
                 add(Column::History, payment.payee.0, Row::Payee(number));
             }
         }
@@ -418,6 +425,10 @@ impl UnindexedCut {
             Row::Payment(number) => {
                 let (payment, (batch, index)) = payment(number)?;
                 stored::put(Column::Payment, payment.id.0.0.to_vec(), &(batch, index, epoch))
+            }
+            Row::Request(number) => {
+                let (payment, _) = payment(number)?;
+                stored::put_request(&payment.request_key()?, &payment.id)
             }
             Row::Payer(number) => {
                 let (JoinedPayment { slot, .. }, (batch, index)) = payment(number)?;
@@ -474,12 +485,16 @@ impl UnindexedCut {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
     cuts: VecDeque<UnindexedCut>,
+    /// The request ids of all cuts and of the payments applied since.
+    pub(crate) requests: Requests,
 }
 
 impl Index {
     /// Stores the manifest of an executed cut, in the same commit as the cut, and queues the cut
     /// for indexing. An empty cut is skipped.
     pub(crate) fn add_cut(&mut self, cx: &mut Cx<'_>, cut: UnindexedCut) {
+        self.requests.add_cut(cx, cut.epoch, &cut.payments);
+        self.requests.forget(cx);
         if cut.payments.is_empty()
             && cut.consumed.is_empty()
             && cut.paid.is_empty()
@@ -511,7 +526,10 @@ impl Index {
             cut.is_written()
                 && cx.reader.get(Column::Unindexed, &stored::epoch_key(cut.epoch)).is_none()
         };
-        while self.cuts.pop_front_if(is_stored).is_some() {}
+        if let Some(stored) = std::iter::from_fn(|| self.cuts.pop_front_if(is_stored)).last() {
+            self.requests.evict(cx, stored.epoch);
+        }
+        self.requests.forget(cx);
         for _ in 0..self.cuts.len() {
             let Some(cut) = self.cuts.iter_mut().find(|cut| !cut.is_written()) else { break };
             cut.write_slice(|write| cx.write(write));
@@ -559,10 +577,13 @@ impl Index {
         self.cuts.front().map(|cut| cut.epoch)
     }
 
-    /// Queues the cuts whose indexing was unfinished when the replica stopped.
+    /// Loads the request ids, and queues the cuts whose indexing was unfinished when the replica
+    /// stopped.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
+        self.requests = Requests::restore(cx);
         for (key, value) in stored::rows(cx.reader, Column::Unindexed, &[], &[]) {
             if let Some(cut) = UnindexedCut::read(&key, &value, cx.reader) {
+                self.requests.add_unwritten(cut.epoch, &cut.payments);
                 self.enqueue(cx, cut);
             }
         }
@@ -604,6 +625,7 @@ mod tests {
             slot: Slot { payer: Address(digest(n, 0).0), seq: Seq(0) },
             id: PaymentId(digest(n, 1)),
             payee: Address(digest(n % 7, 2).0),
+            request: smt_types::RequestId::new(u64::from(n) * 1_000, [1; 10]),
             position: (0, n),
         };
         let payments = (0..5_000).map(payment).collect();
@@ -627,7 +649,7 @@ mod tests {
             });
             slices += 1;
         }
-        assert_eq!(keys.len(), 3 * 5_000 + 2);
+        assert_eq!(keys.len(), 4 * 5_000 + 2);
         assert!(slices > 9 && !is_deferrable(&cut.write(Column::Unindexed)));
     }
 }

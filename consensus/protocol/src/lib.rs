@@ -23,12 +23,13 @@
 //! | [`executor`] | the jobs by which the driver runs programs outside the core thread |
 //! | [`effect`] | the inputs and effects of a step |
 //! | `clocks`, `context` | the state that all parts of a replica share |
+//! | [`requests`] | the request ids that payers have used |
 //! | `remote_headers`, `fetch`, [`index`] | headers of other shards; requests for missing data; look-ups of old payments |
 //! | [`links`], [`certify`], [`epoch`] | credits between shards; payments until they are final; the cut |
 //! | [`channel_ends`] | the comparison of cursors with outboxes, which exposes forged credits |
 //! | [`order`] | the ordered log of operations on shared objects |
 //! | `parts`, `right_to_vote` | logic that spans several of the parts above |
-//! | [`replica`], `queries` | one replica: `step`, and the driver's queries |
+//! | [`replica`], `queries`, [`verdicts`] | one replica: `step`, and the driver's queries |
 //! | [`follow`], [`adopt`], [`prune`] | work on the store alone: serving followers, adopting a fetched state, deleting old epochs |
 #![cfg_attr(
     test,
@@ -60,6 +61,7 @@ pub mod prune;
 mod queries;
 mod remote_headers;
 pub mod replica;
+pub mod requests;
 mod right_to_vote;
 pub mod roster;
 pub mod routes;
@@ -68,6 +70,7 @@ pub mod table;
 mod time_exchange;
 pub mod timeouts;
 pub mod topology;
+pub mod verdicts;
 pub mod verify;
 
 pub use certify::mempool::{BURST_MAX, RESERVE, ROOM_MIN};

@@ -102,6 +102,11 @@ impl PeerClocks {
         self.stepped_at = now;
     }
 
+    /// Returns the wall clock at the beginning of the replica's last step.
+    pub(crate) fn stepped_at(&self) -> u64 {
+        self.stepped_at
+    }
+
     pub(crate) fn status(&self) -> ClockStatus {
         self.status
     }

@@ -169,6 +169,24 @@ pub enum Bug {
     RingOfSequencers,
     /// Without "oldest": a term's first entry follows the shares' ranks like any other.
     ForgetOldest,
+    /// Ids: gateways and voters ignore the ids of the earlier payments in the same batch.
+    IgnoreIdsInBatch,
+    /// Ids: a voter ignores the ids of the applied payments that are in no cut yet.
+    IgnoreAppliedIds,
+    /// Ids: a replica deletes old ids without raising its floor.
+    PruneWithoutFloor,
+    /// Ids: a replica adopts a fetched state without raising its floor.
+    FetchWithoutFloor,
+    /// Ids: a cut does not record the ids that are dated after it.
+    ForgetIdsAhead,
+    /// Ids: a voter accepts an id whose time equals its floor.
+    AcceptIdAtFloor,
+    /// Ids: an id that is dated after its cut raises the floor of replicas that fetch the state.
+    FutureIdRaisesNewest,
+    /// Ids: a floor stays in the future after the clocks have been corrected.
+    KeepFutureFloor,
+    /// Ids: a cut also voids the seq behind a contested slot that it keeps.
+    VoidBehindKeptSlot,
 }
 
 impl Bug {
@@ -240,6 +258,19 @@ impl Bug {
         Bug::OverfillWindow,
         Bug::ConsumeBeyondSupply,
         Bug::CountCreditsOnly,
+    ];
+
+    /// The bugs around request ids, which wallets that sign each id several times catch.
+    pub const IDS: [Bug; 9] = [
+        Bug::IgnoreIdsInBatch,
+        Bug::IgnoreAppliedIds,
+        Bug::PruneWithoutFloor,
+        Bug::FetchWithoutFloor,
+        Bug::ForgetIdsAhead,
+        Bug::AcceptIdAtFloor,
+        Bug::FutureIdRaisesNewest,
+        Bug::KeepFutureFloor,
+        Bug::VoidBehindKeptSlot,
     ];
 
     /// The bugs of the ordered log, which the simulator searches separately.

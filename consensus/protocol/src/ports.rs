@@ -16,7 +16,7 @@ use smt_types::log::{Entry, Item, position_of};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
     Address, Amount, Budgets, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId,
-    Rules, Seq, ShardAddress, SignedPayment, Slot,
+    RequestId, Rules, Seq, ShardAddress, SignedPayment, Slot,
 };
 use std::any::Any;
 use std::sync::Arc;
@@ -105,6 +105,7 @@ Certificate = 4,
     /// - `fetched` → the position of the log in the newest fetched state;
     /// - (`held`, a replica's key) → when this store first ran with that key;
     /// - `histories` → the epoch after the newest cut whose rows of `History` were left out;
+    /// - `ids` → which request ids the store remembers;
     /// - `written` → the bytes written in each span of epochs.
     Kept = 21,
     /// The batches that have been evicted from memory. There are two kinds of rows:
@@ -156,7 +157,8 @@ Certificate = 4,
     /// prepare quorum that one of our votes relies on.
     LogVote = 38,
     /// operation id → (ordinal, outcome). operation id ‖ 1 → further details for clients, such as
-    /// the operation's events, if there are any.
+    /// the operation's events, if there are any. Hash of a call ‖ 2 → (operation id, method, hash
+    /// of the arguments) of the operation that has run at seq 0 of the call's lane.
     Outcome = 39,
     /// The cuts that have new log entries: the cut's last position, big endian → (epoch, first
     /// position, term).
@@ -191,6 +193,8 @@ Certificate = 4,
     /// (epoch big endian, payment id) → a payment in `Void`. Nobody has paid for these rows, so
     /// they are deleted when their epoch is thinned.
     VoidPayment = 51,
+    /// [`RequestKey`] → the id of the payment that has used it. These rows outlast their epochs.
+    Request = 52,
 }
 }
 
@@ -235,6 +239,64 @@ impl<'a> From<&'a SignedPayment> for Known<'a> {
     /// Computes the id and the slot, at the cost of two hashes.
     fn from(signed: &'a SignedPayment) -> Self {
         Known { slot: signed.payment.slot(), id: signed.payment.id(), payment: &signed.payment }
+    }
+}
+
+/// The fields of a payment in a cut from which its index rows are made.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct JoinedPayment {
+    pub(crate) slot: Slot,
+    pub(crate) id: PaymentId,
+    pub(crate) payee: Address,
+    /// The id that the payment [uses up](Payment::used_id).
+    pub(crate) request: RequestId,
+    /// The index of the payment's batch among the cut's batches, and the payment's index in that
+    /// batch.
+    pub(crate) position: (u16, u16),
+}
+
+impl JoinedPayment {
+    /// Returns the key of the payment's request id, unless that is nil.
+    pub(crate) fn request_key(&self) -> Option<RequestKey> {
+        RequestKey::new(&self.slot.payer, self.request)
+    }
+}
+
+/// A payer's request id, as replicas remember it. Keys sort by the id's time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RequestKey {
+    id: u128,
+    /// The second half of the payer's address. Nobody can find another key with the same half.
+    payer: u128,
+}
+
+impl RequestKey {
+    /// Returns the key of a payer's id, or `None` for the nil id, which is never remembered.
+    #[must_use]
+    pub fn new(payer: &Address, id: RequestId) -> Option<RequestKey> {
+        let payer = u128::from_be_bytes(*payer.0.last_chunk()?);
+        (!id.is_nil()).then_some(RequestKey { id: u128::from_be_bytes(id.0), payer })
+    }
+
+    /// Returns a key below those of all ids from the millisecond of `time_us` on.
+    pub(crate) fn first_at(time_us: u64) -> RequestKey {
+        RequestKey { id: u128::from_be_bytes(RequestId::new(time_us, [0; 10]).0), payer: 0 }
+    }
+
+    /// Returns the id's time, in microseconds since 1970.
+    pub(crate) fn time_us(&self) -> u64 {
+        RequestId(self.id.to_be_bytes()).time_us()
+    }
+
+    /// Returns the key in [`Column::Request`]: the id, and the second half of the payer's address.
+    pub(crate) fn to_key(self) -> Vec<u8> {
+        [self.id.to_be_bytes(), self.payer.to_be_bytes()].concat()
+    }
+
+    /// Reads what [`RequestKey::to_key`] has written.
+    pub(crate) fn from_key(key: &[u8]) -> Option<RequestKey> {
+        let [id, payer] = [*key.first_chunk()?, *key.last_chunk()?].map(u128::from_be_bytes);
+        Some(RequestKey { id, payer })
     }
 }
 
@@ -582,6 +644,14 @@ pub trait Ledger {
 
     /// Returns the newest cut's epoch.
     fn epoch(&self) -> Epoch;
+
+    /// Returns what the newest cut records about the request ids in all cuts: the latest time among
+    /// them in microseconds, and apart from that the ids that are dated after the cut.
+    fn request_ids(&self) -> (u64, Vec<(RequestKey, PaymentId)>);
+
+    /// Returns the time at which the network stopped that this one continues, in microseconds, or 0
+    /// if it continues none.
+    fn restarted_us(&self) -> u64;
 
     /// Returns the live state of a lane, or `None` if the shard has no such object.
     fn lane(&self, lane: &LaneId) -> Option<LaneState>;

@@ -34,6 +34,7 @@
 //! - the newest record of each kind that this replica has signed;
 //! - each gateway's newest batch, and the batches that are still in memory;
 //! - evidence of misbehaviour;
+//! - request ids, which have their own limit ([`crate::requests`]);
 //! - hand-overs, and the last header of each closed committee;
 //! - the nodes of the hash tree over the shard's history;
 //! - credits that are not consumed;
@@ -402,17 +403,12 @@ impl Pruner {
             }
             for (key, value) in rows {
                 let entry = Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok();
-                for (id, _, outcome) in
-                    entry.iter().flat_map(|entry| stored::outcomes(reader, entry))
-                {
-                    bytes = bytes.saturating_add(outcome.map_or(0, |answer| answer.len()));
-                    writes.push(stored::delete(Column::Outcome, id.0.0.to_vec()));
-                    // This row has the operation's details for clients, such as its events.
-                    writes.push(stored::delete(Column::Outcome, stored::notes_key(&id)));
+                if let Some(entry) = &entry {
+                    let (outcomes, answers) = stored::delete_outcomes(reader, entry);
+                    writes.extend(outcomes);
+                    writes.extend(stored::delete_object_log(reader, entry));
+                    bytes = bytes.saturating_add(answers);
                 }
-                writes.extend(
-                    entry.iter().flat_map(|entry| stored::delete_object_log(reader, entry)),
-                );
                 bytes = bytes.saturating_add(value.len());
                 writes.push(stored::delete(Column::Entry, key));
             }

@@ -11,12 +11,13 @@ use crate::effect::Stage;
 use crate::peer_clocks::ClockStatus;
 use crate::ports::{Ledger, Reader};
 use crate::replica::Replica;
+use crate::requests::Spent;
 use crate::timeouts::RoundTrip;
 use smt_types::credit::Credit;
 use smt_types::message::NodeId;
 use smt_types::{
     Address, Committee, Digest, Epoch, Lamport, LogHead, PaymentId, Reconfiguration, ReplicaIndex,
-    Rules, ShardAddress, SignedPayment, Slot, Succession,
+    RequestId, Rules, ShardAddress, SignedPayment, Slot, Succession,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -257,6 +258,18 @@ impl<L: Ledger> Replica<L> {
         let entry = self.parts.certify.slots.get(slot);
         let live = entry.and_then(|entry| entry.applied.or(entry.certified).or(entry.lock));
         live.or_else(|| self.parts.certify.index.unindexed_at(slot))
+    }
+
+    /// Returns why this replica would refuse a payer's request id, or `None` if it is unused.
+    #[must_use]
+    pub fn spent(&self, reader: &dyn Reader, payer: &Address, id: RequestId) -> Option<Spent> {
+        self.parts.certify.index.requests.spent(reader, self.right.clock.stepped_at(), payer, id)
+    }
+
+    /// Returns the time up to which this replica refuses request ids, in microseconds since 1970.
+    #[must_use]
+    pub fn id_floor_us(&self) -> u64 {
+        self.parts.certify.index.requests.floor_us()
     }
 
     /// Looks up payments in the mempool and in the batches in memory. It makes one pass over both,

@@ -16,7 +16,7 @@ mod log;
 pub use kept::*;
 pub use log::*;
 
-use crate::ports::{Column, Reader, Write};
+use crate::ports::{Column, Reader, RequestKey, Write};
 use smt_types::batch::Batch;
 use smt_types::credit::{Credit, Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewChange};
@@ -612,6 +612,16 @@ pub fn void(reader: &dyn Reader, id: &PaymentId) -> Option<(Slot, Epoch)> {
 pub fn void_payment(reader: &dyn Reader, id: &PaymentId) -> Option<(SignedPayment, Epoch)> {
     let (_, epoch) = void(reader, id)?;
     Some((get(reader, Column::VoidPayment, &void_key(epoch, id))?, epoch))
+}
+
+/// Returns the payment that has used a request id, if the store remembers it.
+pub(crate) fn request(reader: &dyn Reader, key: &RequestKey) -> Option<PaymentId> {
+    get(reader, Column::Request, &key.to_key())
+}
+
+/// Returns the write that records which payment has used a request id.
+pub(crate) fn put_request(key: &RequestKey, payment: &PaymentId) -> Write {
+    put(Column::Request, key.to_key(), payment)
 }
 
 /// Returns the key of a void payment in [`Column::Voided`] and [`Column::VoidPayment`].

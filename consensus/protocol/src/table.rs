@@ -99,6 +99,11 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.remove(key)
     }
 
+    /// Removes the values for which `is_gone` holds, and returns their number.
+    pub fn remove_if(&mut self, is_gone: impl Fn(&V) -> bool) -> usize {
+        self.0.extract_if(|_, value| is_gone(value)).count()
+    }
+
     /// Removes all entries, but keeps the allocated memory.
     pub fn clear(&mut self) {
         self.0.clear();

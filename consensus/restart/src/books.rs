@@ -46,6 +46,8 @@ pub(crate) struct Books<'a> {
     early: BTreeMap<PaymentId, Vec<Credit>>,
     /// The proposed payments that have not been made yet, by slot.
     candidates: BTreeMap<Slot, BTreeMap<PaymentId, (Claim, Credit)>>,
+    /// The slots that a lost cut must have voided, unless it gave them to other payments.
+    pub(crate) voided: BTreeSet<Slot>,
     /// The messages and replies that have been credited to objects, in order.
     pub(crate) brought: Vec<Credit>,
     /// The payments that have been made.
@@ -58,8 +60,8 @@ impl<'a> Books<'a> {
     pub(crate) fn new(genesis: &'a Genesis, early: Vec<Credit>) -> Books<'a> {
         let mut by_id: BTreeMap<_, Vec<_>> = BTreeMap::new();
         early.into_iter().for_each(|credit| by_id.entry(credit.payment).or_default().push(credit));
-        let (accounts, candidates, brought, made, skipped) = Default::default();
-        Books { genesis, accounts, early: by_id, candidates, brought, made, skipped }
+        let (accounts, candidates, voided, brought, made, skipped) = Default::default();
+        Books { genesis, accounts, early: by_id, candidates, voided, brought, made, skipped }
     }
 
     /// Adds the accounts of a base state.
@@ -161,7 +163,9 @@ impl<'a> Books<'a> {
     ///
     /// Returns the remaining payments, each with the reason why it was left out.
     pub(crate) fn make_payments(&mut self) -> Vec<(Credit, Reason)> {
-        self.make_funded(self.candidates.keys().map(|slot| slot.payer).collect());
+        self.make_funded(
+            self.candidates.keys().chain(&self.voided).map(|slot| slot.payer).collect(),
+        );
         let slots: Vec<Slot> = self.candidates.keys().copied().collect();
         for slot in slots {
             let next = self.position(&slot.payer).next_seq;
@@ -191,7 +195,15 @@ impl<'a> Books<'a> {
     fn make_funded(&mut self, mut payers: BTreeSet<Address>) {
         while let Some(payer) = payers.pop_first() {
             let Position { balance, next_seq } = self.position(&payer);
-            let Some((_, payment)) = self.winner(&Slot { payer, seq: next_seq }) else { continue };
+            let slot = Slot { payer, seq: next_seq };
+            let Some((_, payment)) = self.winner(&slot) else {
+                if let Some(next) = next_seq.next().filter(|_| self.voided.remove(&slot)) {
+                    self.skipped.push((payer, next_seq.0..next.0));
+                    self.accounts.entry(payer).or_default().next_seq = next;
+                    payers.insert(payer);
+                }
+                continue;
+            };
             if balance
                 >= i128::from(payment.amount.0).saturating_add(self.genesis.limits.fee().0.into())
             {

@@ -10,21 +10,24 @@
 //! 5. Check that the balances add up to the old supply. Money that the exports do not account for
 //!    is a *discrepancy*, which the operators must settle by adjusting balances.
 
+use crate::attempts;
 use crate::base::{self, Base, Sources};
 use crate::books::{Books, Claim};
 use crate::channels::{self, Differences};
 use crate::error::RestartError;
 use crate::export::Export;
-use crate::report::{Discrepancy, LeftOut, Report, Skipped, Transfer};
+use crate::report::{Discrepancy, LeftOut, Reason, Report, Skipped, Transfer};
 use smt_consensus::Network;
 use smt_ledger::Account;
 use smt_ledger::objects::{Stopped, registry_of};
+use smt_types::clock::MAX_DRIFT_US;
 use smt_types::credit::Credit;
 use smt_types::genesis::LastHeader;
 use smt_types::log::Entry;
 use smt_types::receipt::ReceiptError;
 use smt_types::{
-    Address, Amount, Checker, Digest, Genesis, Receipt, ReplicaKeys, Rules, ShardAddress,
+    Address, Amount, Checker, Digest, Genesis, Payment, PaymentId, Receipt, ReplicaKeys, Rules,
+    ShardAddress, Slot,
 };
 use std::collections::BTreeMap;
 
@@ -143,7 +146,19 @@ impl LastCut {
             objects.insert(sources.shard, stopped);
             cut.report.shards.push(base.end.clone());
         }
-        cut.make_payments(&shards, later)?;
+        let signed = cut.make_payments(&shards, later)?;
+        // A credit does not name its request id. The id is dated before the header that proves the
+        // credit, unless its payer's clock was ahead.
+        let latest_us = exports.iter().map(|(_, export)| export.header().dense.time_us).max();
+        for (shard, stopped) in &mut objects {
+            let made = || cut.books.made.iter().filter(|credit| shard.contains(&credit.payer));
+            let id = |credit: &Credit| signed.get(&credit.payment).map(Payment::used_id);
+            stopped
+                .record_ids(made().filter_map(|made| Some((id(made)?, made.payer, made.payment))));
+            if made().any(|credit| id(credit).is_none()) {
+                stopped.refuse_ids_until(latest_us.unwrap_or(0).saturating_add(MAX_DRIFT_US));
+            }
+        }
         // Add the messages and replies that this cut has credited to objects.
         waiting.append(&mut cut.books.brought);
         // Drop the messages that were already refused and refunded in a lost cut.
@@ -220,21 +235,23 @@ impl Cut<'_> {
     /// Makes the users' payments for which there is evidence: a quorum of votes, a receipt, or a
     /// credit in another shard. Records the result for each payment in the report. Payments by
     /// objects are left out. `later` has the credits that were sent in lost cuts.
+    ///
+    /// Returns the payments whose signed form is known.
     fn make_payments(
         &mut self,
         shards: &[(Sources<'_>, Base<'_>)],
         later: Vec<Credit>,
-    ) -> Result<(), RestartError> {
+    ) -> Result<BTreeMap<PaymentId, Payment>, RestartError> {
         // A `Claim` is the strength of the evidence, and decides between two payments with the same
         // seq. `Credited` is the strongest: the payee has the money, but the payer has not been
         // debited (`uncovered`). `Final` comes next, and then `Certified`.
         let credited = self.books.uncovered().map(|credit| (credit.clone(), Claim::Credited));
         let mut proposed: Vec<_> =
             credited.chain(later.into_iter().map(|credit| (credit, Claim::Final))).collect();
-        for (sources, base) in shards {
-            let certified = sources.certified(base).into_iter();
-            proposed
-                .extend(certified.map(|payment| (Credit::of_payment(payment), Claim::Certified)));
+        let mut signed = BTreeMap::new();
+        for payment in shards.iter().flat_map(|(sources, base)| sources.certified(base)) {
+            proposed.push((Credit::of_payment(payment), Claim::Certified));
+            signed.insert(payment.id(), payment.clone());
         }
         for (name, receipt) in self.inputs.receipts {
             let committee =
@@ -243,11 +260,27 @@ impl Cut<'_> {
                 committee.and_then(|committee| receipt.verify(committee, self.inputs.checker));
             let shown = shown.map_err(|error| RestartError::Receipt(name.clone(), error))?;
             proposed.push((Credit::of_payment(&shown.payment().payment), Claim::Final));
+            signed.insert(shown.id(), shown.payment().payment.clone());
+        }
+        let is_open = |credit: &&Credit| credit.seq >= self.books.position(&credit.payer).next_seq;
+        let open = proposed.iter().map(|(credit, _)| credit).filter(is_open);
+        let replaced = attempts::replaced(open, &mut signed);
+        let mut left_out = BTreeMap::new();
+        for (credit, _) in proposed.extract_if(.., |(credit, claim)| {
+            *claim == Claim::Certified && replaced.contains(&credit.payment)
+        }) {
+            self.books.voided.insert(Slot { payer: credit.payer, seq: credit.seq });
+            left_out.insert(credit.payment, (credit, Reason::IdUsed));
         }
 
         let (level, hrp) = (self.inputs.genesis.level, self.inputs.genesis.hrp());
         let forked: Vec<_> =
             shards.iter().filter(|(_, base)| base.last.is_forked).map(|(of, _)| of.shard).collect();
+        let transfer = |credit: &Credit| {
+            let id = signed.get(&credit.payment).map(|payment| payment.request);
+            let request_id = id.filter(|id| !id.is_nil()).map(|id| id.to_string());
+            Transfer { request_id, ..Transfer::of(credit, hrp) }
+        };
         let mut uncertain = BTreeMap::new();
         for (payment, claim) in
             proposed.into_iter().filter(|(payment, _)| !payment.payer.is_object())
@@ -261,17 +294,15 @@ impl Cut<'_> {
             if !forked.contains(&payment.payer.shard(level)) {
                 self.report.settled.insert(payment.payment.0.to_hex());
             } else if claim > Claim::Certified {
-                uncertain.insert(payment.payment, Transfer::of(&payment, hrp));
+                uncertain.insert(payment.payment, transfer(&payment));
             }
         }
         self.report.uncertain = uncertain.into_values().collect();
         // Execute the candidates. Those that cannot be made are returned, each with the reason.
-        let left_out = self.books.make_payments().into_iter();
-        self.report.left_out = left_out
-            .map(|(credit, reason)| LeftOut { payment: Transfer::of(&credit, hrp), reason })
+        self.report.left_out = (left_out.into_values().chain(self.books.make_payments()))
+            .map(|(credit, reason)| LeftOut { payment: transfer(&credit), reason })
             .collect();
-        self.report.payments =
-            self.books.made.iter().map(|credit| Transfer::of(credit, hrp)).collect();
+        self.report.payments = self.books.made.iter().map(transfer).collect();
         // Seqs are skipped if their payments are lost, but a later payment was already credited.
         for (payer, seqs) in &self.books.skipped {
             self.report.skipped.push(Skipped {
@@ -280,7 +311,7 @@ impl Cut<'_> {
                 last: seqs.end.saturating_sub(1),
             });
         }
-        Ok(())
+        Ok(signed)
     }
 
     /// Adds all discrepancies to the report, and raises negative balances to 0. `channels` lists

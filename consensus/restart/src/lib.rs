@@ -17,6 +17,7 @@
 //!
 //! The crate uses no clock, disk or network, and keeps the state of all shards in memory.
 
+mod attempts;
 mod base;
 mod books;
 mod channels;

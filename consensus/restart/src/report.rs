@@ -67,6 +67,8 @@ pub struct ShardEnd {
 pub struct Transfer {
     /// The payment's id on the old network.
     pub id: String,
+    /// The request id, unless the payment has none or only its credit has survived.
+    pub request_id: Option<String>,
     /// The payer's address.
     pub payer: String,
     /// The payer's seq.
@@ -99,9 +101,11 @@ pub enum Reason {
     Contested,
     /// Another payment has used the seq, or the seq was skipped.
     SeqTaken,
+    /// A later payment of the same payer has its request id, so a lost cut must have voided it.
+    IdUsed,
 }
 
-/// A range of one payer's seqs that were skipped because their payments are lost.
+/// A range of one payer's seqs that were skipped because their payments are lost or void.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Skipped {
     /// The payer's address.
@@ -140,6 +144,7 @@ impl Transfer {
     pub(crate) fn of(credit: &Credit, hrp: Hrp) -> Transfer {
         Transfer {
             id: credit.payment.0.to_hex(),
+            request_id: None,
             payer: credit.payer.to_bech32(hrp),
             seq: credit.seq.0,
             payee: credit.payee.to_bech32(hrp),

@@ -14,7 +14,7 @@ use smt_ledger::objects::{MAX_REGISTRY_FUEL, RegistryMethod, built_in, program_h
 use smt_types::message::NodeId;
 use smt_types::operation::{LIFETIME_US, Operation};
 use smt_types::{
-    Address, Bounded, Payer, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedOperation,
+    Address, Bounded, Payer, PublicKey, ReplicaIndex, RequestId, Seq, ShardAddress, SignedOperation,
 };
 
 /// Callers of each shard.
@@ -67,6 +67,8 @@ pub struct Caller {
     pub is_retired: bool,
     /// What it has called, in order.
     pub called: Vec<Called>,
+    /// The ids of its calls that have one. Those calls are not in `called`.
+    pub ids: Vec<RequestId>,
 }
 
 fn key_of(shard: ShardAddress, number: u64) -> PublicKey {
@@ -95,6 +97,7 @@ pub fn callers(shape: &Shape, has_traders: bool) -> Vec<Caller> {
                 is_hasty,
                 is_retired: false,
                 called: Vec::new(),
+                ids: Vec::new(),
             }
         };
         let registry = (has_traders || has_prices).then(|| registry_of(shard));
@@ -150,7 +153,20 @@ pub fn add(
     sign(caller, object, seq, (3, vec![key.into(), number.into()]))
 }
 
+/// The same operation as an attempt of the call with this id, for which `payer` pays.
+#[must_use]
+pub fn with_id(signed: SignedOperation, id: RequestId, payer: Payer) -> SignedOperation {
+    let (lane, seq, expires_us) = (id.lane(), Seq(0), id.expires_us());
+    keys::sign_operation(Operation { lane, seq, expires_us, payer, ..signed.operation })
+}
+
 impl Caller {
+    /// An attempt of the call with this id, which adds `number` in the built-in table.
+    #[must_use]
+    pub fn attempt(&self, id: RequestId, payer: Payer, number: i64) -> SignedOperation {
+        with_id(add(self.key, self.object, 0, "ids", number), id, payer)
+    }
+
     /// Whether it counts in the built-in table.
     #[must_use]
     pub fn is_counting(&self) -> bool {
@@ -293,7 +309,15 @@ impl Caller {
     pub fn callers_of(&self, object: Address, is_club: bool, has_prices: bool) -> Vec<Caller> {
         let caller = |key, payer| {
             let may_go_unpaid = has_prices && payer == Payer::Object;
-            Caller { key, object, payer, may_go_unpaid, called: Vec::new(), ..*self }
+            Caller {
+                key,
+                object,
+                payer,
+                may_go_unpaid,
+                called: Vec::new(),
+                ids: Vec::new(),
+                ..*self
+            }
         };
         let [first, second] = [0, 1].map(|number| key_of(self.shard, number));
         match (has_prices, is_club) {

@@ -1,11 +1,13 @@
 //! Owners: they pay in bursts, out of order, over several gateways, repeat the same bytes until
 //! they see them in a cut, sometimes exceed their balance, and a few sign two payments at one seq.
-//! A *wild* owner has no script: it signs any payments, and never repeats them.
+//! A *wild* owner has no script: it signs any payments, and never repeats them. Each payment has
+//! a request id of its own, except for those of patrons.
 
 use crate::faults::Faults;
 use crate::keys;
 use crate::random::Random;
 use crate::shape::{NETWORK, Owner, Shape};
+use crate::wallets::{Wallet, new_id};
 use crate::watch::Watch;
 use smt_ledger::objects::registry_of;
 use smt_types::codec::Bounded;
@@ -30,6 +32,8 @@ pub struct Client {
     pub is_patron: bool,
     /// Objects that it pays too.
     pub traders: Vec<Address>,
+    /// Its wallet, if it pays through one. It then keeps no signed payments.
+    pub wallet: Option<Wallet>,
 }
 
 /// A payment on its way to a gateway.
@@ -48,6 +52,7 @@ pub fn clients(shape: &Shape, faults: &Faults, random: &mut Random) -> Vec<Clien
             is_wild,
             is_patron: false,
             traders: Vec::new(),
+            wallet: None,
         }
     };
     shape.owners.iter().map(client).collect()
@@ -72,17 +77,31 @@ impl Client {
             is_wild: false,
             is_patron: true,
             traders: Vec::new(),
+            wallet: None,
         }
     }
 
-    fn gateway(&self, shape: &Shape, random: &mut Random) -> NodeId {
+    /// Any seat of its shard.
+    pub fn gateway(&self, shape: &Shape, random: &mut Random) -> NodeId {
         NodeId {
             shard: self.owner.shard,
             replica: ReplicaIndex(random.index(shape.replicas) as u8),
         }
     }
 
-    fn sign(&self, seq: u64, payee: Address, amount: u64, random: &mut Random) -> SignedPayment {
+    /// A payment of a few units to anybody, at seq 0.
+    pub fn small_payment(&self, shape: &Shape, now: u64, random: &mut Random) -> Payment {
+        self.sign(0, self.payee(shape, random), random.between(1, 5), now, random).payment
+    }
+
+    fn sign(
+        &self,
+        seq: u64,
+        payee: Address,
+        amount: u64,
+        now: u64,
+        random: &mut Random,
+    ) -> SignedPayment {
         let memo = vec![7; random.index(4)];
         keys::sign_payment(Payment {
             network: NETWORK,
@@ -91,7 +110,7 @@ impl Client {
             payee,
             amount: Amount(amount),
             memo: Bounded::truncated(memo),
-            nonce: random.below(3),
+            request: new_id(now, random),
         })
     }
 
@@ -120,7 +139,13 @@ impl Client {
 
     /// Signs up to three runs of payments that begin near its next seq, each for another gateway,
     /// and each with any amounts.
-    fn improvise(&self, shape: &Shape, watch: &mut Watch, random: &mut Random) -> Vec<Submission> {
+    fn improvise(
+        &self,
+        shape: &Shape,
+        now: u64,
+        watch: &mut Watch,
+        random: &mut Random,
+    ) -> Vec<Submission> {
         let (next, most) = watch.spendable(&self.owner.address);
         let mut sent = Vec::new();
         for _ in 0..random.between(1, 3) {
@@ -129,7 +154,7 @@ impl Client {
             // Later payments come first, so that the whole run goes into one batch.
             for seq in (first..first + random.pick(&[1, 1, 2, 6])).rev() {
                 let amount = random.pick(&[1, 1, most.0 / 8, most.0 / 2, most.0]).max(1);
-                let payment = self.sign(seq, self.payee(shape, random), amount, random);
+                let payment = self.sign(seq, self.payee(shape, random), amount, now, random);
                 watch.signed(&payment);
                 sent.push((gateway, payment));
             }
@@ -139,10 +164,10 @@ impl Client {
 
     /// A wild owner becomes honest, and signs one payment at its next seq. Whatever it has signed
     /// before, that slot has to be decided.
-    pub fn repent(&mut self, shape: &Shape, watch: &mut Watch, random: &mut Random) {
+    pub fn repent(&mut self, shape: &Shape, now: u64, watch: &mut Watch, random: &mut Random) {
         if std::mem::take(&mut self.is_wild) {
             let next = watch.spendable(&self.owner.address).0;
-            let payment = self.sign(next, self.payee(shape, random), 1, random);
+            let payment = self.sign(next, self.payee(shape, random), 1, now, random);
             watch.signed(&payment);
             self.signed = vec![payment; next as usize + 1];
         }
@@ -153,11 +178,12 @@ impl Client {
         &mut self,
         shape: &Shape,
         faults: &Faults,
+        now: u64,
         watch: &mut Watch,
         random: &mut Random,
     ) -> Vec<Submission> {
         if self.is_wild {
-            return self.improvise(shape, watch, random);
+            return self.improvise(shape, now, watch, random);
         }
         let next = watch.spendable(&self.owner.address).0 as usize;
         let mut sent = Vec::new();
@@ -180,15 +206,13 @@ impl Client {
                 random.between(1, faults.amount_max)
             };
             let payee = self.payee(shape, random);
-            let payment = self.sign(seq, payee, amount, random);
+            let payment = self.sign(seq, payee, amount, now, random);
             watch.signed(&payment);
             if self.dishonest && random.chance(150) {
                 let payee = self.payee(shape, random);
-                let rival = self.sign(seq, payee, random.between(1, 60), random);
-                if rival.payment.id() != payment.payment.id() {
-                    watch.signed(&rival);
-                    sent.push((self.gateway(shape, random), rival));
-                }
+                let rival = self.sign(seq, payee, random.between(1, 60), now, random);
+                watch.signed(&rival);
+                sent.push((self.gateway(shape, random), rival));
             }
             let to = if scattered { self.gateway(shape, random) } else { gateway };
             sent.push((to, payment.clone()));

@@ -152,6 +152,8 @@ pub struct Faults {
     /// Credits that one cut consumes, if that is fewer than usual although the other limits are not
     /// small.
     pub cut_credits: Option<u64>,
+    /// If the run has wallets: how many request ids replicas remember, and for how long at least.
+    pub ids: Option<(u64, u64)>,
 }
 
 impl Faults {

@@ -5,6 +5,7 @@ use crate::keys::{self, StandIn};
 use crate::machine::{Machine, PACE_US, answer_follower, ask_for_news};
 use crate::random::Random;
 use crate::shape::{NETWORK, Owner, Shape, shape};
+use crate::state_sync::Fetched;
 use crate::store::Store;
 use crate::watch::{Broken, Watch};
 use crate::world::START_US;
@@ -96,6 +97,8 @@ pub struct Lab {
     pub answer_wait_us: u64,
     /// Its [`Params::cut_credits`], likewise.
     pub cut_credits: u64,
+    /// Its [`Params::retain_ids`], likewise.
+    pub retain_ids: u64,
     /// Whether published headers arrive.
     pub gossips: bool,
     /// Whether messages pass only between seats that [`Shape::connects`].
@@ -118,13 +121,19 @@ impl Lab {
     /// The same for any shape.
     #[must_use]
     pub fn of(shape: &Arc<Shape>) -> Lab {
+        Lab::at(shape, START_US + 1_000)
+    }
+
+    /// The same at any time, as a restarted network needs it.
+    #[must_use]
+    pub fn at(shape: &Arc<Shape>, now: u64) -> Lab {
         let mut lab = Lab {
             shape: shape.clone(),
             places: Vec::new(),
             mail: Vec::new(),
             events: Vec::new(),
             done: Vec::new(),
-            now: START_US + 1_000,
+            now,
             watch: None,
             broken: None,
             cut_slice: Params::default().cut_slice,
@@ -133,6 +142,7 @@ impl Lab {
             hold_max: Params::default().hold_max,
             answer_wait_us: 0,
             cut_credits: Params::default().cut_credits,
+            retain_ids: Params::default().retain_ids,
             gossips: true,
             is_sparse: false,
         };
@@ -223,6 +233,7 @@ impl Lab {
             gossips: self.gossips,
             is_sparse: self.is_sparse,
             cut_credits: self.cut_credits,
+            retain_ids: self.retain_ids,
             cut_slice: self.cut_slice,
             backlog_bytes: self.backlog_bytes,
             hold_max: self.hold_max,
@@ -278,6 +289,7 @@ impl Lab {
             hold_max,
             epoch_us,
             cut_credits,
+            retain_ids: self.retain_ids,
             ..Params::default()
         };
         let at = &mut self.places[node];
@@ -299,6 +311,16 @@ impl Lab {
     /// A replica crashes, and starts again at once.
     pub fn restart(&mut self, node: usize) {
         self.stop(node);
+        self.start(node);
+    }
+
+    /// A replica adopts the newest cut of `source`, which must be later than its own and certified.
+    pub fn fetch_state(&mut self, node: usize, source: usize) {
+        let me = (self.replica(node).me(), self.replica(node).decided());
+        assert!(me.1 < self.replica(source).decided(), "only a later state is adopted");
+        let Node { replica, store, .. } = &mut self.places[source];
+        let state = Fetched::download(&self.shape.network, (replica.as_mut().unwrap(), store), me);
+        state.unwrap().unwrap().install(&mut self.places[node].store);
         self.start(node);
     }
 

@@ -19,6 +19,8 @@
 //! With [`Options::siege`], the attack never ends. The network is timely instead, and oracles bound
 //! waits, memory and disk all along.
 //!
+//! With [`Options::ids`], replicas remember few request ids, and [`wallets`] sign each many times.
+//!
 //! With [`Options::routed`], districts have three shards, so that credits pass through other
 //! shards, which may be dead or slow.
 //!
@@ -64,10 +66,12 @@ pub mod rogue;
 pub mod run;
 pub mod shape;
 pub mod slots;
+mod state_sync;
 pub mod store;
 pub mod survivors;
 pub mod trader;
 pub mod twins;
+pub mod wallets;
 pub mod watch;
 pub mod world;
 

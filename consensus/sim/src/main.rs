@@ -33,6 +33,7 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
                      nine replicas
   --liars N         a committee of nine with N Byzantine replicas, or one in each shard of --shards
   --fetch           pruning does not wait for late replicas, which fetch and adopt a later state
+  --ids             replicas remember few request ids, and wallets and callers sign each many times
   --small           each seed draws small limits, committees of three, four or nine, and opponents \
                      without a script; one shard or three, unless --shards says
   --restart         a new genesis continues the network from a random moment, with lost stores or \
@@ -124,6 +125,7 @@ fn switch(options: &mut Options, flag: &str) -> bool {
         "--routed" => options.routed = true,
         "--restart" => options.restart = true,
         "--fetch" => options.fetch = true,
+        "--ids" => options.ids = true,
         "--siege" => options.siege = true,
         _ => return false,
     }
@@ -272,7 +274,7 @@ fn planted(name: &str, arguments: &Arguments) -> ExitCode {
         eprintln!("smt-sim: a release build contains no planted bugs; build it without --release");
         return ExitCode::from(2);
     }
-    let known = [&Bug::ALL[..], &Bug::PROGRESS, &Bug::LIMITS, &Bug::RULES].concat();
+    let known = [&Bug::ALL[..], &Bug::PROGRESS, &Bug::LIMITS, &Bug::RULES, &Bug::IDS].concat();
     let Some(&bug) = known.iter().find(|bug| format!("{bug:?}") == name) else {
         eprintln!("smt-sim: no planted bug {name}; there are {known:?}");
         return ExitCode::from(2);

@@ -41,6 +41,9 @@ pub struct Options {
     pub restart: bool,
     /// Pruning does not wait for late replicas, which fetch and adopt a later state instead.
     pub fetch: bool,
+    /// Replicas remember few request ids, some owners pay through wallets that store nothing, and
+    /// callers repeat calls with ids. A siege has none of that.
+    pub ids: bool,
 }
 
 impl Options {
@@ -79,7 +82,8 @@ impl Options {
         let small = if self.small { " --small" } else { "" };
         let routed = if self.routed { " --routed" } else { "" };
         let restart = if self.restart { " --restart" } else { "" };
-        let kind = format!("--liars {liars}{shards}{seats}{small}{routed}{restart}{fetch}");
+        let ids = if self.ids { " --ids" } else { "" };
+        let kind = format!("--liars {liars}{shards}{seats}{small}{routed}{restart}{fetch}{ids}");
         format!("smt-sim --seed {seed} --seconds {seconds} {kind} --trace")
     }
 }
@@ -98,6 +102,7 @@ impl Default for Options {
             routed: false,
             restart: false,
             fetch: false,
+            ids: false,
         }
     }
 }

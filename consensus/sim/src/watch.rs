@@ -15,6 +15,7 @@
 //! | [`restart`] | 36: a new genesis keeps all money and all that was final, and repeats nothing |
 //! | [`budget`] | 26: objects use no more fuel and bytes than their shard's budgets allow |
 //! | [`gas`] | 31 to 34: money backs all gas, work is paid for by its payer alone, and a sponsor loses at most its rates |
+//! | [`ids`] | 42 to 45: a request id pays or runs once, and replicas refuse only the ids that they have to |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
 //!
 //! 22 to 24, 28, 29 and 37 to 41 need the true time or the limits of a run, and are checked in
@@ -27,6 +28,7 @@ pub mod budget;
 pub mod cuts;
 pub mod finals;
 pub mod gas;
+pub mod ids;
 pub mod model;
 pub mod objects;
 pub mod order;
@@ -157,6 +159,8 @@ pub struct Watch {
     pub budgets: budget::Budgets,
     /// Who has paid for it.
     pub gas: gas::Metering,
+    /// What has become of request ids.
+    pub ids: ids::Ids,
     /// What committees have done.
     pub seats: seats::Seats,
     /// Byzantine replicas: nothing is expected of them, and there may be evidence against them.
@@ -191,6 +195,7 @@ impl Watch {
             ordered: order::Ordered::default(),
             budgets: budget::Budgets::new(&shape),
             gas: gas::Metering::new(&shape),
+            ids: ids::Ids::default(),
             seats: seats::Seats::default(),
             liars: BTreeSet::new(),
             rogue: None,
@@ -204,6 +209,7 @@ impl Watch {
     /// An owner has signed a payment.
     pub fn signed(&mut self, payment: &SignedPayment) {
         self.payments.insert(payment.payment.id(), payment.clone());
+        self.ids.signed(payment.payment.request);
     }
 
     /// Learns a batch; true if it is new.

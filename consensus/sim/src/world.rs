@@ -12,6 +12,7 @@ use crate::random::Random;
 use crate::rogue::Rogue;
 use crate::run::{Options, guarded};
 use crate::shape::{PRICED, SHRUNK, Shape, shape_along};
+use crate::state_sync::Fetched;
 use crate::store::Store;
 use crate::watch::{self, Broken, Fact, Watch};
 use smt_consensus::config::Params;
@@ -40,6 +41,7 @@ mod executor;
 mod fetching;
 mod gas;
 mod hostile;
+mod ids;
 mod lasting;
 mod looking;
 mod pace;
@@ -81,7 +83,7 @@ enum Event {
     Upgrade,
     Resize { number: u32 },
     Approve { node: usize },
-    Adopt { node: usize, life: u64, state: Box<fetching::Fetched> },
+    Adopt { node: usize, life: u64, state: Box<Fetched> },
     Follow { node: usize },
     Crash,
     Partition,
@@ -398,6 +400,9 @@ impl World {
         if options.fetch {
             (faults.fetches, faults.retained) = (true, Some(4));
         }
+        faults.ids = (options.ids && !siege).then(|| {
+            (pruning.pick(&[0, 10, 100, u64::MAX]), pruning.pick(&[0, 2_000_000, 6_000_000]))
+        });
         let shape = shape_along(
             faults.level,
             faults.replicas,
@@ -472,6 +477,9 @@ impl World {
             world.corrupt(world.shape.shards[0]);
         } else if world.faults.liars > 0 {
             world.honest_shards().into_iter().for_each(|shard| world.corrupt(shard));
+        }
+        if world.faults.ids.is_some() {
+            world.add_wallets();
         }
         world.add_patrons();
         world.prepare();

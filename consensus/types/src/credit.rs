@@ -180,10 +180,11 @@ impl Credit {
     }
 
     /// Returns the fee that the sender pays on top of the amount, on a network where a payment
-    /// costs `fee`. Replies, and messages without money, have no fee.
+    /// costs `fee`. Replies, and objects' messages without money, have no fee.
     #[must_use]
     pub fn fee(&self, fee: Amount) -> Amount {
-        if self.has_money() && !self.is_reply() { fee } else { Amount::ZERO }
+        let is_free = self.is_reply() || (self.payer.is_object() && !self.has_money());
+        if is_free { Amount::ZERO } else { fee }
     }
 
     /// Returns the gas that has been paid for running this message, through its fee or as postage.

@@ -15,6 +15,7 @@
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
 //! | [`hierarchy`], [`claim`] | the tree above the shards, and what proofs state about its triangles |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
+//! | [`request`], [`verdict`] | the ids under which payments and calls happen at most once, and what became of a call |
 //! | [`patch`] | the difference between two answers of a watched getter |
 //! | [`login`] | how a client proves its key to an endpoint |
 //! | [`proof`] | proofs of an account, of an object's value, and of which payment used a seq |
@@ -54,8 +55,10 @@ pub mod proof;
 pub mod receipt;
 pub mod registry;
 pub mod report;
+pub mod request;
 pub mod seat;
 pub mod signer;
+pub mod verdict;
 pub mod vote;
 
 pub use amount::Amount;
@@ -75,6 +78,7 @@ pub use log::{LogHead, LogPoint};
 pub use operation::{LaneId, Operation, OperationId, SignedOperation};
 pub use payment::{Payment, PaymentId, SignedPayment, Slot};
 pub use receipt::Receipt;
+pub use request::RequestId;
 pub use seat::{HandOver, Reconfiguration, SeatChange, Succession};
 pub use signer::{CachedChecker, Checker, RealChecker, Signer};
 pub use smt_crypto::{self as crypto, address, codec, hash};

@@ -85,6 +85,8 @@ pub enum VoteRefusal {
     /// The batch header's timestamp is too far ahead. The voter accepts none of the payments, and
     /// does not advance its clock to that timestamp.
     Clock,
+    /// The payment's request id is used, or older than the ids that the voter remembers.
+    SpentId,
 }
 
 /// A request for something that a replica lacks. The asker need not trust the replica that answers,

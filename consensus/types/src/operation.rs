@@ -25,7 +25,8 @@ pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 1 + 4 + 4 + MAX_ARG
 /// long it has to do so.
 pub const LIFETIME_US: u64 = 600_000_000;
 
-/// The lifetime that clients give their operations, from signing to expiry, in microseconds.
+/// The lifetime that clients give an operation without a request id, from signing to expiry, in
+/// microseconds.
 pub const CALL_US: u64 = 120_000_000;
 
 /// The maximum size of a method's answer, in bytes.
@@ -51,6 +52,10 @@ impl fmt::Display for OperationId {
 
 /// Identifies a *lane*: one sequence of a caller's operations at an object. The operations of a
 /// lane run in the order of their seqs, and lanes do not wait for each other.
+///
+/// The payer of gas is included because it decides where an operation queues. It does not affect
+/// the seqs: a lane and its [twin](LaneId::twin) have them in common, so that a call cannot run
+/// once for each payer.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
@@ -66,6 +71,16 @@ pub struct LaneId {
 }
 
 impl LaneId {
+    /// Returns the same lane with the other payer of gas.
+    #[must_use]
+    pub fn twin(&self) -> LaneId {
+        let payer = match self.payer {
+            Payer::Object => Payer::Caller,
+            Payer::Caller => Payer::Object,
+        };
+        LaneId { payer, ..*self }
+    }
+
     /// Returns the address of the caller.
     #[must_use]
     pub fn caller_address(&self) -> Address {
@@ -84,7 +99,7 @@ pub struct Operation {
     /// The caller's key.
     pub caller: PublicKey,
     /// The number of the lane. It is random, so that two clients with the same key do not compete
-    /// for seqs.
+    /// for seqs, or it [follows from a request id](crate::RequestId::lane).
     pub lane: u64,
     /// The operation's number in its lane, from 0, without gaps.
     pub seq: Seq,
@@ -93,8 +108,7 @@ pub struct Operation {
     pub expires_us: u64,
     /// The maximum amount of fuel that the operation may use.
     pub fuel: u64,
-    /// Whose gas pays for the operation. A network without prices charges nobody. Operations with
-    /// different payers are in different lanes.
+    /// Whose gas pays for the operation. A network without prices charges nobody.
     pub payer: Payer,
     /// The method's id.
     pub method: u32,

@@ -6,12 +6,13 @@
 //!
 //! Byte layout of a payment (all integers little endian): network u32 · payer key 32 B · seq u64 ·
 //! payee address 32 B · amount u64 · memo length u32 and that many bytes (≤ 64, or a
-//! [call](call_memo)) · nonce u64. Its id is the hash of these bytes in [`Domain::Payment`]; the
+//! [call](call_memo)) · request id 16 B. Its id is the hash of these bytes in [`Domain::Payment`]; the
 //! payer signs the 32 bytes of the id with ed25519. A signed payment is the payment followed by the
 //! 64-byte signature.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
+use crate::request::{BadRequestId, RequestId};
 use crate::{Address, Amount, Canonical, NetworkId, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
@@ -26,7 +27,7 @@ pub const MAX_SENT_BYTES: usize = 1024;
 pub const MAX_CALL_BYTES: usize = 1 + 4 + MAX_SENT_BYTES;
 
 /// The maximum size of a signed payment, in bytes.
-pub const MAX_PAYMENT_BYTES: usize = 4 + 32 + 8 + 32 + 8 + 4 + MAX_CALL_BYTES + 8 + 64;
+pub const MAX_PAYMENT_BYTES: usize = 4 + 32 + 8 + 32 + 8 + 4 + MAX_CALL_BYTES + 16 + 64;
 
 /// The first byte of a memo that is a call. UTF-8 never contains this byte, so a text cannot be
 /// mistaken for a call.
@@ -123,13 +124,27 @@ pub struct Payment {
     pub amount: Amount,
     /// Arbitrary data for the payee, or a method call.
     pub memo: Memo,
-    /// An arbitrary number, which wallets choose at random so that each payment has its own id.
-    ///
-    /// Without the nonce, a dishonest endpoint could give the wallet a seq that is already used. If
-    /// the new payment then equalled the old one at that seq, the endpoint could present the old
-    /// receipt as proof of the new payment.
-    pub nonce: u64,
+    /// The request that this payment is an attempt of. Cuts keep at most one of a payer's payments
+    /// with this id, unless it is nil.
+    pub request: RequestId,
 }
+
+/// What a payment does with its request id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Intent {
+    /// It pays an amount to somebody else.
+    Pay,
+    /// It is a *cancellation*: a payment of 0 to oneself without a memo. It uses up its id, so its
+    /// receipt proves that no other payment with that id has happened, or ever will.
+    Cancel,
+    /// It is a *revocation*: a payment of 0 to oneself with the memo `revoke`. Replicas accept it
+    /// once, even if its id is used or too old. So its receipt proves only that no later payment will
+    /// have that id.
+    Revoke,
+}
+
+/// The memo of a [revocation](Intent::Revoke).
+const REVOKE_MEMO: &[u8] = b"revoke";
 
 /// Why a payment is invalid, regardless of the payer's balance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -146,9 +161,12 @@ pub enum FormError {
          call of an object"
     )]
     MemoTooLong(usize),
+    /// The request id is neither nil nor a UUIDv7.
+    #[error(transparent)]
+    BadId(#[from] BadRequestId),
 }
 
-/// Checks the rules of a payment that need no state: the amount is not zero, the payee is not the
+/// Checks the terms of a payment that moves money: the amount is not zero, the payee is not the
 /// payer, and the memo is not too long. The network, seq, signature and balance are not checked.
 ///
 /// # Errors
@@ -168,7 +186,7 @@ pub fn check_form(
 }
 
 impl Payment {
-    /// Creates a payment with an empty memo and the nonce 0.
+    /// Creates a payment with an empty memo and the nil request id.
     #[must_use]
     pub fn new(
         network: NetworkId,
@@ -177,15 +195,62 @@ impl Payment {
         payee: Address,
         amount: Amount,
     ) -> Payment {
-        Payment { network, payer, seq, payee, amount, memo: Bounded::default(), nonce: 0 }
+        let (memo, request) = (Bounded::default(), RequestId::NIL);
+        Payment { network, payer, seq, payee, amount, memo, request }
     }
 
-    /// Runs [`check_form`] on this payment. The caller passes the payer's address as `payer`,
-    /// because computing it costs a hash.
+    /// Creates the [cancellation](Intent::Cancel) of a request.
+    #[must_use]
+    pub fn cancellation(
+        network: NetworkId,
+        payer: PublicKey,
+        seq: Seq,
+        request: RequestId,
+    ) -> Payment {
+        Payment { request, ..Payment::new(network, payer, seq, payer.address(), Amount::ZERO) }
+    }
+
+    /// Creates the [revocation](Intent::Revoke) of a request.
+    #[must_use]
+    pub fn revocation(
+        network: NetworkId,
+        payer: PublicKey,
+        seq: Seq,
+        request: RequestId,
+    ) -> Payment {
+        let memo = Bounded::truncated(REVOKE_MEMO.to_vec());
+        Payment { memo, ..Payment::cancellation(network, payer, seq, request) }
+    }
+
+    /// Returns what the payment does, provided that it passes [`Payment::check_form`].
+    #[must_use]
+    pub fn intent(&self) -> Intent {
+        match (self.amount, &self.memo[..]) {
+            (Amount::ZERO, []) => Intent::Cancel,
+            (Amount::ZERO, REVOKE_MEMO) => Intent::Revoke,
+            _ => Intent::Pay,
+        }
+    }
+
+    /// Returns the id that this payment uses up. That is its request id, unless it is a revocation.
+    #[must_use]
+    pub fn used_id(&self) -> RequestId {
+        if self.intent() == Intent::Revoke { self.request.revoked() } else { self.request }
+    }
+
+    /// Checks the rules that need no state: the request id is valid, and the payment is a
+    /// cancellation, is a revocation, or passes [`check_form`]. The caller passes the payer's
+    /// address as `payer`, because computing it costs a hash.
     ///
     /// # Errors
     /// [`FormError`].
     pub fn check_form(&self, payer: &Address) -> Result<(), FormError> {
+        if !self.request.is_nil() && !self.request.is_version_7() {
+            return Err(BadRequestId.into());
+        }
+        if self.payee == *payer && self.intent() != Intent::Pay {
+            return Ok(());
+        }
         check_form(payer, &self.payee, self.amount, &self.memo)
     }
 

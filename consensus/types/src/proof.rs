@@ -24,3 +24,5 @@ pub use record::{
 };
 pub use seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 pub use state::{ACCOUNT_BYTES, Account, StateParts};
+
+pub(crate) use record::read_outcome;

@@ -55,9 +55,11 @@ fn check_payments(file: &Value) -> Vec<SignedPayment> {
             payee: Address(data(row, "payee").try_into().unwrap()),
             amount: Amount(number("amount")),
             memo: Bounded::new(data(row, "memo")).unwrap(),
-            nonce: number("nonce"),
+            request: smt_types::RequestId(data(row, "request").try_into().unwrap()),
         };
         assert_eq!(key.public(), payment.payer);
+        assert_eq!(payment.request.lane(), number("lane"));
+        assert_eq!(payment.request.expires_us(), number("expires_us"));
         assert_eq!(payment.id().to_string(), text(row, "id"));
         let signed = payment.sign(&key);
         assert_eq!(hex::encode(signed.to_bytes()), text(row, "bytes"));

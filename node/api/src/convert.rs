@@ -74,11 +74,11 @@ pub fn hand_overs(reply: &crate::schema::HandOvers) -> Result<Vec<HandOver>, Dec
         .collect()
 }
 
-/// Checks the payment's network, amount, payee and memo, in this order, without reading state or
+/// Checks the payment's network, request id, amount, payee and memo, in this order, without reading state or
 /// verifying the signature. `payer` is the payer's address.
 ///
 /// # Errors
-/// `wrong_network`, `amount_zero`, `self_payment` or `memo_too_long`.
+/// `wrong_network`, `bad_id`, `amount_zero`, `self_payment` or `memo_too_long`.
 pub fn check_payment(
     signed: &SignedPayment,
     payer: &Address,
@@ -92,7 +92,6 @@ pub fn check_payment(
         );
         return Err(RpcError::new(ErrorKind::WrongNetwork, text).with("network", network));
     }
-    // `check_form` refuses an amount of zero, a payment to oneself, and a memo that is too long.
     Ok(payment.check_form(payer)?)
 }
 
@@ -101,6 +100,7 @@ impl From<FormError> for RpcError {
         let kind = match error {
             FormError::AmountZero => ErrorKind::AmountZero,
             FormError::SelfPayment => ErrorKind::SelfPayment,
+            FormError::BadId(_) => ErrorKind::BadId,
             FormError::MemoTooLong(_) => {
                 return RpcError::new(ErrorKind::MemoTooLong, error.to_string())
                     .with("max", MAX_MEMO_BYTES);

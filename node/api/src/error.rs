@@ -1,8 +1,8 @@
 //! The errors that the JSON-RPC interface returns to clients.
 //!
-//! Each error has a JSON-RPC code, a human-readable message, and two machine-readable fields.
-//! `data.kind` is a name that never changes its meaning, and `data.retryable` tells the client
-//! whether to try again. The comments on the error kinds are published in the book's reference.
+//! Each error has a JSON-RPC code, a human-readable message, and three machine-readable fields.
+//! `data.kind` is a name that never changes its meaning. `data.retryable` tells the client whether
+//! the same request can succeed later, and `data.final` whether a payment can never happen. The comments on the error kinds are published in the book's reference.
 //!
 //! An error uses the code that JSON-RPC 2.0 defines for it, if there is such a code. All other
 //! codes come from EIP-1474: −32000 invalid input, −32001 not found, −32002 unavailable, −32003
@@ -118,26 +118,35 @@ kinds! {
     BadSignature = "bad_signature", -32000, false;
     /// The key of the payer or caller has small order, so anyone could sign for it.
     WeakKey = "weak_key", -32000, false;
-    /// Another payment of this payer has used this seq, and the message names that payment. For an
-    /// operation, another operation has used this seq of its lane. Sending the same payment again
+    /// The payment's request id is neither a UUID of version 7 nor nil.
+    BadId = "bad_id", -32000, false;
+    /// Another payment of this payer has used the request id. `data.details.used_by` names it, and
+    /// `smt_getRequests` has its receipt.
+    IdUsed = "id_used", -32003, false;
+    /// Too few replicas remember request ids of that time. This settles nothing: the id may have
+    /// paid, and may still pay. [Revoke it](../build/clients.md#when-an-id-is-too-old) before you
+    /// pay under another.
+    TooOld = "too_old", -32001, false;
+    /// Another payment of this payer has used this seq, and the message names that payment. Sign
+    /// again with the same request id. For an operation, another operation has used this seq of its lane. Sending the same payment again
     /// is not an error, and returns its stage.
     SeqUsed = "seq_used", -32003, false;
     /// Another payment of this payer is locked at this seq, but not applied yet. The message names
-    /// that payment: send it again, and never sign a second payment with the same seq. For an
+    /// that payment. Wait a moment, because two payments at one seq can delay both. For an
     /// operation, another operation is pending at this seq of its lane.
     SeqConflict = "seq_conflict", -32003, false;
     /// The seq is too far ahead of the next seq of the payer, or of the operation's lane.
     SeqTooHigh = "seq_too_high", -32003, true;
-    /// The amount is zero.
+    /// The amount is zero, and the payment is no cancellation or revocation.
     AmountZero = "amount_zero", -32000, false;
     /// The balance does not cover the amount and the fee, and no money arrived while the node held
     /// the payment. The same bytes may be sent again when the account has money.
     InsufficientFunds = "insufficient_funds", -32003, true;
-    /// Payer and payee are the same account.
+    /// Payer and payee are the same account, and the amount is not zero.
     SelfPayment = "self_payment", -32000, false;
     /// The memo is longer than 64 bytes.
     MemoTooLong = "memo_too_long", -32000, false;
-    /// This address has never received a payment.
+    /// This address has never received a payment. A payment from it can still happen once it has.
     UnknownAccount = "unknown_account", -32001, false;
     /// This node does not know the payment.
     UnknownTransaction = "unknown_transaction", -32001, false;
@@ -145,7 +154,7 @@ kinds! {
     /// state from other nodes. `data.details.first_epoch` is its first complete epoch. Query a node
     /// that keeps its full history. For a submitted payment, this means that the seq is used but
     /// the node does not know by which payment. The submitted payment may be the one that used the
-    /// seq, so do not sign that payment again.
+    /// seq, so sign it again only with the same request id.
     Pruned = "pruned", -32001, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
@@ -213,7 +222,7 @@ kinds! {
     /// reached. The payment is still being processed.
     Timeout = "timeout", -32002, true;
     /// The payment's slot is void, because the payer has signed two payments with that seq or an
-    /// earlier one.
+    /// earlier one. Sign again with the same request id.
     SlotVoid = "void", -32003, false;
     /// The amount is too large for the faucet, or today's limit is reached. In the second case,
     /// `retry_after_ms` is the time until the limit resets.
@@ -224,6 +233,16 @@ kinds! {
     NotAvailable = "not_available", -32004, false;
     /// An internal error of the node. Its log has the same message with more details.
     Internal = "internal", -32603, true;
+}
+
+impl ErrorKind {
+    /// Returns whether the error is *final*: no payment with these terms can ever happen. Any other
+    /// error settles nothing, because somebody may hold a signed attempt and submit it later.
+    #[must_use]
+    pub const fn is_final(self) -> bool {
+        use ErrorKind::{AmountZero, BadId, MemoTooLong, SelfPayment, WeakKey};
+        matches!(self, AmountZero | BadId | MemoTooLong | SelfPayment | WeakKey)
+    }
 }
 
 impl fmt::Display for ErrorKind {
@@ -315,6 +334,9 @@ struct Wire {
 struct WireData {
     kind: String,
     retryable: bool,
+    /// It follows from the kind, so a node does not pass on what a replica claims here.
+    #[serde(default, rename = "final")]
+    is_final: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     stage: Option<Stage>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -331,6 +353,7 @@ impl Serialize for RpcError {
             data: Some(WireData {
                 kind: self.kind.word().to_owned(),
                 retryable: self.retryable,
+                is_final: self.kind.is_final(),
                 stage: self.stage,
                 details: self
                     .details
@@ -389,13 +412,14 @@ impl JsonSchema for RpcError {
                     "properties": {
                         "kind": { "type": "string", "enum": words },
                         "retryable": { "type": "boolean" },
+                        "final": { "type": "boolean" },
                         "stage": generator.subschema_for::<Stage>(),
                         "details": {
                             "type": "object",
                             "additionalProperties": { "type": "string" }
                         },
                     },
-                    "required": ["kind", "retryable"],
+                    "required": ["kind", "retryable", "final"],
                 },
             },
             "required": ["code", "message", "data"],
@@ -430,8 +454,8 @@ mod tests {
         assert_eq!(
             json,
             json!({"code": -32002, "message": "waited 5000 ms for final",
-                   "data": {"kind": "timeout", "retryable": true, "stage": "certified",
-                            "details": {"id": "7"}}})
+                   "data": {"kind": "timeout", "retryable": true, "final": false,
+                            "stage": "certified",                            "details": {"id": "7"}}})
         );
         assert_eq!(serde_json::from_value::<RpcError>(json).unwrap(), error);
     }

@@ -17,7 +17,7 @@ use smt_types::vote::Applied;
 use smt_types::{
     Amount, BatchHeader, BatchNumber, Bitmap, Canonical, Committee, DenseTime, Digest, Epoch,
     Genesis, Lamport, NetworkId, Operation, Payment, Purpose, Receipt, ReplicaIndex, ReplicaKeys,
-    Rules, Seq, ShardAddress, SignedOperation, SignedPayment, Slot,
+    RequestId, Rules, Seq, ShardAddress, SignedOperation, SignedPayment, Slot,
 };
 
 /// The example's network number.
@@ -30,6 +30,9 @@ pub const PAYEE_SEED: u8 = 2;
 pub const REPLICA_SEED: u8 = 16;
 /// The seed byte of the first replica in the example genesis. The other eight use the next values.
 pub const GENESIS_SEED: u8 = 32;
+/// The request id of the example payment, which is dated 2027-01-01 at midnight UTC.
+pub const REQUEST_ID: RequestId =
+    RequestId(0x01a2_ce8b_d400_7123_8456_789a_bcde_f012_u128.to_be_bytes());
 /// The memo of the example payment.
 pub const MEMO: &str = "tea";
 
@@ -49,7 +52,7 @@ pub fn signed_payment() -> SignedPayment {
         payee: SecretKey::from_seed([PAYEE_SEED; 32]).public().address(),
         amount: Amount(1_000),
         memo: Bounded::truncated(MEMO.as_bytes().to_vec()),
-        nonce: 0,
+        request: REQUEST_ID,
     }
     .sign(&payer())
 }

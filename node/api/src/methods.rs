@@ -176,6 +176,9 @@ const PAYMENT_ERRORS: &[ErrorKind] = &[
     WrongNetwork,
     BadSignature,
     WeakKey,
+    BadId,
+    IdUsed,
+    TooOld,
     SeqUsed,
     Pruned,
     SeqConflict,
@@ -261,14 +264,12 @@ macro_rules! for_each_method {
                     "The receipt of a final payment. It can be verified offline with the committee \
                      in the genesis. For a payment that only an archive has, it is a [history \
                      receipt](formats.md#history-receipt).";
-                "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts,
-                    Custom, Followers, Past,
-                    schema::PayerReceiptsQuery => schema::PayerReceipts as Verified,
-                    Read, Anyone, 50, None,
-                    &[BadAddress, WrongPrefix, Pruned, NotYet, NotAvailable, ShardUnavailable],
-                    "Proves what became of a payer's seqs, newest first and in pages: each has a \
-                     receipt, or a proof that it is void. A wallet searches them for an \
-                     idempotency key that another device has used.";
+                "smt_getRequests", GetRequests, get_requests, Custom, Followers, Present,
+                    schema::RequestsQuery => schema::Requests as Verified,
+                    Read, Anyone, 2, Some("ids"), &[BadAddress, WrongPrefix, ShardUnavailable],
+                    "What became of a payer's request ids, with the receipts of those that are \
+                     used, and the seq and balance with which to sign the others. It is the first \
+                     step of [paying exactly once](rpc.md#pay-exactly-once).";
                 "smt_getProof", GetProof, get_proof, Cuts(address), Followers, Past,
                     schema::ByAddress => schema::Proof as Verified,
                     Read, Anyone, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
@@ -287,6 +288,14 @@ macro_rules! for_each_method {
                      expiry the node only looks its outcome up by id, in a confirmed read. It \
                      gives the same answer while it keeps that outcome, and `outcome_unknown` \
                      later.";
+                "smt_getVerdict", GetVerdict, get_verdict, Custom, Followers, Past,
+                    schema::VerdictQuery => schema::VerdictReply as Verified,
+                    Read, Anyone, 20, None,
+                    &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NotYet, TooOld,
+                      ShardUnavailable],
+                    "Proves what became of a call with a request id: its outcome, or that it has \
+                     expired without running. The signed operation shows that the caller asks, so \
+                     a closed network needs no login for this.";
                 "smt_getTime", GetTime, get_time, Cuts(object), Followers, Nothing,
                     schema::ObjectQuery => schema::ShardTime,
                     Read, Anyone, 1, None, &[BadAddress, WrongPrefix, ShardUnavailable],
@@ -391,9 +400,9 @@ macro_rules! for_each_method {
                     schema::ById => schema::SeqProof as Verified,
                     Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
                     "Proves what consumed the seq of a payment (the payment itself, another one, \
-                     or nothing) with the newest certified header of the payer's shard. A wallet \
-                     signs a payment again only if this proves that the first one will never be \
-                     applied.";
+                     or nothing) with the newest certified header of the payer's shard. Sign a \
+                     payment without a request id again only if this proves that the first one \
+                     will never be applied.";
                 "smt_getOutcome", GetOutcome, get_outcome, Custom, Followers, Past,
                     schema::OutcomeQuery => schema::MessageOutcome,
                     Read, Anyone, 20, None,

@@ -21,9 +21,9 @@ mod kind;
 mod limits;
 mod login;
 mod objects;
+mod requests;
 mod rules;
 mod seats;
-mod seqs;
 mod storage;
 
 pub use activity::{
@@ -54,14 +54,17 @@ pub use objects::{
     ReadObject, RecordQuery, Refusal, ReplayQuery, Replayed, SCHEDULED_LISTED_MAX, ScheduleError,
     ScheduledCall, ScheduledCalls, Sent, ShardTime, StateEntry, SubmitOperation, Touched,
 };
+pub use requests::{
+    REQUESTS_PER_CALL_MAX, RequestState, RequestStatus, Requests, RequestsQuery, VerdictQuery,
+    VerdictReply,
+};
 pub use seats::{BudgetsInfo, Change, OwnApproval, Seat, SeatCandidate, Seats};
-pub use seqs::{PayerReceipts, PayerReceiptsQuery, RECEIPTS_LIMIT_MAX};
 pub use storage::{HolderQuery, QUOTA_PROGRAMS_MAX, QuotaInfo};
 
 use crate::describe::{inline_schema, names};
 use crate::error::RpcError;
 pub use crate::stage::{STAGES_FOLLOWED, Stage};
-use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
+use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord, Uuid};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -341,8 +344,8 @@ pub struct PaymentFields {
     pub amount: Decimal<u64>,
     /// The memo; may be empty.
     pub memo: HexBytes,
-    /// A number that the wallet chooses, which distinguishes payments that are otherwise equal.
-    pub nonce: Decimal<u64>,
+    /// The request id, or null if the payment has none.
+    pub request_id: Option<Uuid>,
     /// The payer's signature, 64 bytes.
     pub signature: HexBytes,
 }

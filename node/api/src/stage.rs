@@ -28,7 +28,7 @@ pub enum Stage {
     Incoming,
     /// On the payee's side: the money is part of the payee's balance.
     Credited,
-    /// The payment is refused permanently, and was never certified.
+    /// Another payment has taken the seq, so these signed bytes will never be applied.
     Rejected,
     /// A cut has voided the payment's seq, because the payer has signed two payments with it or
     /// with an earlier one. The payment will never be applied.
@@ -85,13 +85,13 @@ pub fn core_stage(stage: smt_consensus::Stage) -> Stage {
 }
 
 /// Returns the stage to report for a payment that a replica has stopped retrying for the reason
-/// `reject`. The payment counts as rejected only if another payment has taken or locked its seq.
+/// `reject`. The payment counts as rejected only if another payment has taken its seq.
 /// Any other reason except a void slot gives `Expired`, because the payment may still succeed.
 #[must_use]
 pub fn end_stage(reject: &Reject) -> Stage {
     match reject {
         Reject::Void { .. } => Stage::Void,
-        Reject::SeqTooLow { .. } | Reject::SeqConflict { .. } => Stage::Rejected,
+        Reject::SeqTooLow { .. } => Stage::Rejected,
         _ => Stage::Expired,
     }
 }

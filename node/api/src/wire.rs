@@ -5,6 +5,7 @@
 use crate::describe::inline_schema;
 use serde::de::{Error as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use smt_types::RequestId;
 use std::fmt;
 use std::str::FromStr;
 
@@ -157,6 +158,38 @@ impl<'de> Deserialize<'de> for Hex32 {
 inline_schema!(Hex32, |_| {
     "title": "hex string (32 bytes)", "type": "string", "pattern": "^[0-9a-f]{64}$",
     "examples": ["8f".repeat(32)],
+});
+
+/// A request id in the usual form of a UUID. It is never nil.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Uuid(pub RequestId);
+
+impl Uuid {
+    /// Wraps a payment's request id, or returns `None` if the payment has none.
+    #[must_use]
+    pub fn of(id: RequestId) -> Option<Uuid> {
+        (!id.is_nil()).then_some(Uuid(id))
+    }
+}
+
+impl Serialize for Uuid {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(&self.0)
+    }
+}
+
+impl<'de> Deserialize<'de> for Uuid {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let read =
+            |text: &str| text.parse().map(Uuid).map_err(|error| format!("{text:.40?}: {error}"));
+        deserializer.deserialize_str(StrVisitor(read))
+    }
+}
+
+inline_schema!(Uuid, |_| {
+    "title": "request id (UUIDv7)", "type": "string",
+    "pattern": "^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$",
+    "examples": [crate::example::REQUEST_ID.to_string()],
 });
 
 /// Text that a program has chosen, such as the name of an event. Its control characters are written

@@ -78,7 +78,7 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
     // Separate that credit from the ordinary ones.
     let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
         decided.body.credits.iter().partition(|credit| credit.is_fees_of(shard));
-    // `Credit::fee` is 0 for a reply or a message without money, and `fee` for any other credit.
+    // `Credit::fee` is 0 for a reply or an object's message without money, and `fee` for any other credit.
     let credits = credits.into_iter().map(|credit| {
         let Credit { payment, payer, payee, amount, .. } = *credit;
         (payment, payer, payee, amount, credit.fee(fee), credit.is_reply())

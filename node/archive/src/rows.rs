@@ -5,7 +5,7 @@
 use crate::body::Decided;
 use smt_api::convert::address_text;
 use smt_api::schema::{EventRow, OperationRow, PaymentKind, PaymentRow, VoidRow};
-use smt_api::wire::{Decimal, HexBytes};
+use smt_api::wire::{Decimal, HexBytes, Uuid};
 use smt_ledger::history::RanEntry;
 use smt_types::address::Hrp;
 use smt_types::credit::{Content, Credit};
@@ -106,7 +106,10 @@ impl RowBuilder<'_> {
     fn row(&self, source: Source<'_>) -> Row {
         let (shard, epoch) = (self.decided.cut.header.shard, Decimal(self.decided.cut.epoch()));
         match source {
-            Source::Signed(payment) => Row::Payment(self.payment(&Credit::of_payment(payment))),
+            Source::Signed(payment) => Row::Payment(PaymentRow {
+                request_id: Uuid::of(payment.request),
+                ..self.payment(&Credit::of_payment(payment))
+            }),
             Source::Credit(credit) if shard.contains(&credit.payer) => {
                 Row::Payment(self.payment(credit))
             }
@@ -157,6 +160,7 @@ impl RowBuilder<'_> {
             amount: Decimal(credit.amount.0),
             fee: Decimal(credit.fee(self.fee).0),
             memo: HexBytes(memo.to_vec()),
+            request_id: None,
         }
     }
 

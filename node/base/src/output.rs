@@ -36,7 +36,7 @@ impl From<Exit> for ExitCode {
 }
 
 /// An outcome, such as that of a payment, that must be reported to the user once. The wallet
-/// implements this trait to mark the outcome as reported in its journal. That happens only after
+/// implements this trait to close the payment's request id. That happens only after
 /// the output has been written, so a crash cannot hide an outcome from the user.
 pub trait Reported: fmt::Debug {
     /// Records that the outcome has been reported.
@@ -152,8 +152,8 @@ pub fn chain(error: &dyn std::error::Error) -> String {
 /// Prints a command's outcome and returns the exit code.
 ///
 /// A report goes to standard output. A failure goes to standard error, or to standard output if it
-/// is printed as JSON. If the output contains a payment's outcome, the wallet's journal then
-/// records that outcome as reported.
+/// is printed as JSON. If the output contains a payment's outcome, the wallet then records that
+/// outcome as reported.
 pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     let (exit, reported, written) = match outcome {
         Ok(Report { human, json, reported }) => {

@@ -50,14 +50,14 @@ replicas:
   # network of the cluster's pods.
   exempt: []
   settings: {}
-  storage: 70Gi
+  storage: 80Gi
   retain: 35GiB
   resources: {requests: {cpu: "1", memory: 4Gi}, limits: {memory: 16Gi}}
 
 followers:
   count: 0
   settings: {}
-  storage: 70Gi
+  storage: 80Gi
   retain: 35GiB
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 16Gi}}
 
@@ -66,7 +66,7 @@ faucet:
   # The Secret with faucet.key. No faucet if empty.
   secret: ""
   settings: {}
-  storage: 70Gi
+  storage: 80Gi
   retain: 35GiB
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 16Gi}}
 

@@ -83,7 +83,14 @@ export interface Transaction {
   reason?: string;
   epoch?: string;
   credited_epoch?: string;
-  payment: { payer: string; payee: string; amount: string; seq: string; memo: string };
+  payment: {
+    payer: string;
+    payee: string;
+    amount: string;
+    seq: string;
+    memo: string;
+    request_id: string | null;
+  };
 }
 
 /** Reply of `smt_getAccount`: an account's live state. */

@@ -16,7 +16,6 @@ import {
   addressBytes,
   addressText,
   Connection,
-  Journal,
   Key,
   SharedObject,
   t,
@@ -93,11 +92,10 @@ async function prepare() {
         [`hello ${at}`],
         t.u32,
       );
-      const paid = await new Wallet(connection, signer, Journal.inMemory()).pay(
-        keys[2].address,
-        250n + BigInt(at),
-        { memo: `order ${at}`, wait: "snapshotted" },
-      );
+      const paid = await new Wallet(connection, signer).pay(keys[2].address, 250n + BigInt(at), {
+        memo: `order ${at}`,
+        wait: "snapshotted",
+      });
       return {
         payment: { route: `payment/${paid.id}` },
         account: { route: `account/${paid.payer}` },

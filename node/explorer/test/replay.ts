@@ -143,6 +143,7 @@ function install({ pin, nowMs }: { pin: string; nowMs: number }) {
 
   localStorage.setItem("smt genesis", pin);
   Date.now = () => nowMs;
+  // `settle` cannot wait for IndexedDB, in which the workbench would keep its guest's key.
   indexedDB.open = () => {
     throw new Error("this browser stores nothing");
   };

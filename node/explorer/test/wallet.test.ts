@@ -73,6 +73,33 @@ test("after a reload, paying again continues a payment that is still open", opti
   );
 });
 
+test("an open payment can be cancelled, and its cancellation has a page", options, async () => {
+  let isWithheld = true;
+  await open(
+    url(),
+    async (tab) => {
+      await openWallet(tab);
+      const address = await tab.textContent("#address");
+      await pay(tab);
+      await tab.waitForFunction(() => Object.keys(localStorage).join().includes("open payment"));
+      await tab.reload();
+      await tab.click("#unfinished button:text-is('Cancel')");
+      await says(tab, "keeps trying to cancel it");
+      // The wish outlasts a reload, or the page would send the payment again.
+      await tab.reload();
+      await says(tab, "keeps trying to cancel it");
+      isWithheld = false;
+      await says(tab, /250 to .* for tea: it is cancelled/);
+      await says(tab, "cancellation");
+      await tab.click("#unfinished a[href*=payment]");
+      await says(tab, "A cancellation moves no money");
+      await says(tab, /Request id[0-9a-f-]{36} checked/);
+      assert.equal((await call(url(), "smt_getAccount", { address })).next_seq, "1");
+    },
+    (message) => (isWithheld ? message.replace('"state":"unused"', '"state":"pending"') : message),
+  );
+});
+
 test(
   "a development network says only once that nothing is pinned, and its lists name the payee",
   options,
@@ -106,6 +133,7 @@ test(
           [/"file":"\w+"/, `"file":"${genesis.file}"`, "The receipt cannot be checked"],
           [/"memo":"746561"/, '"memo":"746562"', "FALSE"],
           [/"seq":"0"/, '"seq":"1"', "FALSE"],
+          [/"request_id":"0/, '"request_id":"1', "FALSE"],
         ] as const) {
           lie = (message) => message.replace(from, to).replace(/"stage":"\w+"/, '"stage":"proven"');
           await tab.reload();

@@ -31,9 +31,10 @@ use smt_types::hierarchy::global_root;
 use smt_types::message::{self, Message, NodeId};
 use smt_types::proof::{HistoryReceipt, RanOperation, Record};
 use smt_types::receipt::{AppliedPart, Receipt};
+use smt_types::verdict::{CallId, Finding, RanCall, Verdict};
 use smt_types::{
-    Address, Bounded, Canonical, Digest, Epoch, NetworkId, OperationId, ReplicaIndex, Seq,
-    ShardAddress, SignedPayment, Signer as _, SnapshotHeader, Succession,
+    Address, Bounded, Canonical, Digest, Epoch, OperationId, ReplicaIndex, ShardAddress,
+    SignedPayment, Signer as _, SnapshotHeader, Succession,
 };
 use smt_wallet::keystore::{Cost, Keystore};
 use smt_wallet::secret::{Passphrase, Seed};
@@ -210,6 +211,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         // The counter, which needs a compiler for WebAssembly.
         "module" => crate::corpus::read("module"),
         "receipt" => vec![receipt().to_bytes()],
+        "verdict" => verdicts().iter().map(Canonical::to_bytes).collect(),
         "history-receipt" => history_receipts().iter().map(Canonical::to_bytes).collect(),
         "genesis" => vec![shape().genesis.to_bytes()],
         "address-book" => vec![book().to_toml().into_bytes()],
@@ -224,7 +226,6 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
             vec![crate::targets::archive::seed(target)]
         }
         "wallet-key" => vec![written("wallet.key", wallet_key)],
-        "wallet-payment" => vec![written("wallet.payment", wallet_payment)],
         "addresses" => {
             vec![written("addresses", |file| records().save(file.parent().unwrap()).unwrap())]
         }
@@ -433,6 +434,20 @@ fn receipt() -> Receipt {
     }
 }
 
+/// Returns the verdicts of a call that has answered, has been refused and has expired.
+fn verdicts() -> [Verdict; 3] {
+    let committee = shape().network.committee(shape().shards[0]).unwrap();
+    let call = CallId { object: Address([7; 32]), caller: [8; 32], lane: 9, expires_us: 10 };
+    let ran = |outcome| RanCall { ordinal: 11, method: 12, arguments: Digest([13; 32]), outcome };
+    [Some(Ok(vec![3])), Some(Err("sold_out".to_owned())), None].map(|outcome| {
+        let (network, ran) = (committee.network(), outcome.map(ran));
+        let finding = Finding { network, committee: committee.digest(), call, ran };
+        let sign = |seat| (ReplicaIndex(seat), StandIn::new(seat.into()).sign(&finding.digest()));
+        let signatures = Bounded::truncated(vec![sign(0), sign(1)]);
+        Verdict { finding, signatures, hand_overs: Bounded::default() }
+    })
+}
+
 /// Returns unsigned receipts for a payment, an operation's answer and an operation's failure. All
 /// have the payment's path, so the other two decode but do not verify.
 fn history_receipts() -> [HistoryReceipt; 3] {
@@ -500,22 +515,6 @@ fn wallet_key(file: &Path) {
         .create(&name, &Seed::new([7; 32]), &Passphrase::new("correct horse".to_owned()), cost)
         .unwrap();
     std::fs::rename(store.path(&name), file).unwrap();
-}
-
-fn wallet_payment(file: &Path) {
-    let key = smt_types::crypto::SecretKey::from_seed([7; 32]);
-    let payment = smt_types::Payment::new(
-        NetworkId(7),
-        key.public(),
-        Seq(0),
-        Address([8; 32]),
-        smt_types::Amount(5),
-    );
-    std::fs::write(
-        file,
-        format!("{}\n{}\n", hex::encode(payment.sign(&key).to_bytes()), hex::encode("order 1")),
-    )
-    .unwrap();
 }
 
 /// The mark and the log of a store after some commits.

@@ -75,6 +75,7 @@ targets! {
     "module" files::module, 32 * KIB, 64 * MIB, 2_000: "a program that somebody publishes, compiled and called";
     // Files that people hand on.
     "receipt" files::receipt, 8 * KIB, STRICT, 40_000: "a receipt, checked offline";
+    "verdict" files::verdict, 8 * KIB, STRICT, 4_000: "the verdict of a call, checked offline";
     "history-receipt" files::history_receipt, 8 * KIB, STRICT, 4_000: "a receipt for a record of a shard's history";
     "genesis" files::genesis, 64 * KIB, STRICT, 40_000: "a genesis file";
     "address-book" files::address_book, 16 * KIB, MIB, 5_000: "an address book";
@@ -84,7 +85,6 @@ targets! {
     "settings" files::settings, 4 * KIB, MIB, 2_000: "a configuration file";
     "snapshot" files::snapshot, 64 * KIB, STRICT, 3_000: "a snapshot file, to be imported";
     "wallet-key" files::wallet_key, 4 * KIB, MIB, 2_000: "an encrypted key of a wallet";
-    "wallet-payment" files::wallet_payment, KIB, MIB, 2_000: "a payment in a wallet's journal";
     // Archives, which may come from any web server.
     "segment" archive::segment, 32 * KIB, 16 * MIB, 3_000: "a segment file, opened and verified";
     "segment-content" archive::content, 32 * KIB, 4 * MIB, 10_000: "its head and bodies before compression, and the rows made of them";

@@ -31,6 +31,9 @@ const ARRIVAL_BYTES: u64 = 3_072;
 /// The disk space that a payment takes until it is pruned, in bytes.
 const PAYMENT_DISK_BYTES: u64 = 900;
 
+/// The disk space that a replica needs to remember a request id, in bytes.
+const ID_DISK_BYTES: u64 = 70;
+
 /// The fixed disk space that a batch takes in addition to its payments, in bytes.
 const BATCH_DISK_BYTES: u64 = 700;
 /// The disk space for one committee member's records about a batch, in bytes.
@@ -207,12 +210,13 @@ impl Bounds {
     }
 
     /// Returns the maximum disk space that a replica needs, in bytes, for this `--retain-bytes` and
-    /// rate of payments: three times the state, 1.5 times the retained epochs, and a fixed
-    /// overhead.
+    /// rate of payments: three times the state, 1.5 times the retained epochs, the default
+    /// number of request ids, and a fixed overhead.
     #[must_use]
     pub fn disk_bytes(&self, retain_bytes: u64, payments_per_second: u64) -> u64 {
         let retained = retain_bytes.max(self.unprunable_bytes(payments_per_second));
-        sum([(self.state, 3), (retained / 2, 3), (OTHER_DISK, 1)])
+        let ids = smt_consensus::Params::default().retain_ids;
+        sum([(self.state, 3), (retained / 2, 3), (ids, ID_DISK_BYTES), (OTHER_DISK, 1)])
     }
 }
 
@@ -304,7 +308,7 @@ mod tests {
     fn a_public_network_has_the_bounds_of_the_guide_and_a_free_one_has_none() {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
-        assert!(text.contains("14 GiB of memory") && text.contains("64 GiB of disk"), "{text}");
+        assert!(text.contains("14 GiB of memory") && text.contains("70 GiB of disk"), "{text}");
         assert!(
             text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"),
             "{text}"

@@ -30,25 +30,13 @@ pub(crate) fn remove(path: &Path) -> Result<(), Failure> {
     }
 }
 
-/// Locks a directory exclusively until the returned handle is dropped. Fails with `busy` if another
-/// command holds the lock.
+/// Creates a directory if necessary, and locks it until the returned handle is dropped. If another
+/// command holds the lock, the error is `busy` with `Exit::Unfinished`, so the caller can retry.
 pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
-    lock_with(dir, File::try_lock)
-}
-
-/// Takes a shared lock on a directory, for commands that only read it. Several commands can hold
-/// this lock at once.
-pub(crate) fn try_lock_shared(dir: &Path) -> Result<File, Failure> {
-    lock_with(dir, File::try_lock_shared)
-}
-
-/// Creates `dir` if necessary, and tries once to lock it with `lock`. If another command holds the
-/// lock, the error is `busy` with `Exit::Unfinished`, which tells the caller that it can retry.
-fn lock_with(dir: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<File, Failure> {
     let file = durable::make_dir(dir)
         .and_then(|()| File::open(dir))
         .map_err(|error| Failure::file(dir, &error))?;
-    match lock(&file) {
+    match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(Failure::text(
             Exit::Unfinished,

@@ -10,32 +10,29 @@
 //! | file | content |
 //! | --- | --- |
 //! | `open` | the open payments, oldest first. The file exists only if there are any |
-//! | `keys/<keyed hash of an idempotency key>` | the payment that was made with that key |
+//! | `ids/<keyed hash of a request id>` | the payment that has that id |
 //!
 //! An account has two secret seeds, one for its public payments and one for its private payments.
 //! Each file holds a nonce and an XChaCha20-Poly1305 ciphertext, whose key is derived from the seed
 //! for private payments. So a stolen disk reveals neither payees nor amounts. A paying command
 //! holds the directory's lock until it has printed its outcome.
 //!
-//! Public payments have a separate journal, but an idempotency key must identify one payment across
-//! both journals. So before it pays, a command also looks for its key in the other journal. A
-//! public payment holds this directory's lock in shared mode meanwhile, so that no private payment
-//! can take the key.
+//! Replicas never see the request id of a private payment, because it would link the payment's
+//! transfers to each other and to the payer's records. So only this journal makes it pay once.
 
 use crate::files;
-use crate::node::{journals_dir, retry};
+use crate::node::journals_dir;
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20poly1305::aead::Aead as _;
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
 use smt_base::output::{Exit, Failure, Reported};
 use smt_pool::Transfer;
-use smt_types::{Address, Amount, Canonical, Seq};
+use smt_types::{Address, Amount, Canonical, RequestId, Seq};
 use smt_wallet::address_of;
 use smt_wallet::network::Network;
 use smt_wallet::secret::{Seed, Seeds, random};
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 /// The name of the file with the open payments.
 const OPEN: &str = "open";
@@ -51,15 +48,14 @@ pub struct Request {
     pub amount: Option<Amount>,
     /// A message for the payee.
     pub memo: String,
-    /// All requests with the same idempotency key refer to the same payment.
-    pub idempotency_key: Option<String>,
 }
 
 /// A request and its progress. A payment may need several transfers, one after another.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Payment {
-    /// A random id that distinguishes equal requests.
-    pub(crate) id: [u8; 32],
+    pub(crate) id: RequestId,
+    /// Whether the user has named the id, so that a command without it is another payment.
+    pub(crate) is_named: bool,
     pub(crate) request: Request,
     /// For a request to pay everything, the amount that was available at the first transfer. Money
     /// that arrives later is not included.
@@ -110,7 +106,7 @@ impl Payment {
         Some(self.pending.as_ref()?.transfer().ok()?.spend.expires_ms())
     }
 
-    /// Returns whether an error may end the payment as "not paid", which frees its idempotency key.
+    /// Returns whether an error may end the payment as "not paid", which frees its id.
     /// A withdrawal of everything pays in parts, so it may have paid although it is not complete.
     pub(crate) fn can_be_void(&self) -> bool {
         self.pending.is_none() && !self.is_complete && self.paid == Amount::ZERO
@@ -131,21 +127,16 @@ impl Payment {
     }
 }
 
-/// Reserves an idempotency key for a public payment. No private payment can use the key until the
-/// returned lock is dropped.
+/// Checks that no private payment has the id that a public payment or a cancellation is about to
+/// use. `seed` is the account's seed for public payments.
 ///
 /// # Errors
-/// `idempotency_mismatch` if a private payment has used the key, or `busy` if a private payment is
-/// still in progress after the timeout.
-pub fn reserve_key(
-    network: &Network,
-    seed: &Seed,
-    idempotency_key: &str,
-    timeout: Duration,
-) -> Result<File, Failure> {
-    let dir = dir_of(&journals_dir(network), &address_of(seed));
-    let lock = retry(timeout, || files::try_lock_shared(&dir))?;
-    check_unused(&key_file(&dir, seed, idempotency_key)).map(|()| lock)
+/// `id_mismatch`.
+pub fn check_public(network: &Network, seed: &Seed, id: RequestId) -> Result<(), Failure> {
+    let file = id_file(&dir_of(&journals_dir(network), &address_of(seed)), seed, id);
+    let other =
+        "a payment from the private balance, which `smt-node wallet private finish` settles";
+    if file.exists() { Err(id_mismatch(other)) } else { Ok(()) }
 }
 
 /// Returns whether an account has open private payments. This check needs no secret.
@@ -159,26 +150,18 @@ fn dir_of(parent: &Path, owner: &Address) -> PathBuf {
     parent.join(hex::encode(owner.0))
 }
 
-/// Returns the path of the file for an idempotency key. The name is a keyed hash, so that it does
-/// not reveal the idempotency key. The hash is keyed with the seed for public payments, because a
-/// public payment must find the file without having the other seed.
-fn key_file(dir: &Path, public: &Seed, idempotency_key: &str) -> PathBuf {
+/// Returns the path of the file for a request id. The name is a keyed hash, so that it does not
+/// reveal the id. The hash is keyed with the seed for public payments, because a public payment
+/// must find the file without having the other seed.
+fn id_file(dir: &Path, public: &Seed, id: RequestId) -> PathBuf {
     let secret = Seed::new(blake3::derive_key("smt-node private journal: name", public.as_bytes()));
-    dir.join("keys")
-        .join(blake3::keyed_hash(secret.as_bytes(), idempotency_key.as_bytes()).to_string())
+    dir.join("ids").join(blake3::keyed_hash(secret.as_bytes(), &id.0).to_string())
 }
 
-/// Fails if `key_file` exists, which means that a private payment has used its idempotency key.
-fn check_unused(key_file: &Path) -> Result<(), Failure> {
-    files::read(key_file)?
-        .map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
-}
-
-/// Builds the error for an idempotency key that already belongs to the payment described by
-/// `other`.
-pub(crate) fn key_mismatch(other: &str) -> Failure {
-    let text = format!("this idempotency key belongs to {other}; nothing more was paid");
-    Failure::text(Exit::Failed, "idempotency_mismatch", text)
+/// Builds the error for an id that already belongs to the payment described by `other`.
+pub(crate) fn id_mismatch(other: &str) -> Failure {
+    let text = format!("this id belongs to {other}; nothing was signed");
+    Failure::text(Exit::Failed, "id_mismatch", text).with("final", true)
 }
 
 /// An account's journal.
@@ -212,45 +195,34 @@ impl Journal {
         Ok(self.read(&self.dir.join(OPEN))?.unwrap_or_default())
     }
 
-    /// Finds the earlier payment that `request` continues: the payment with the same idempotency
-    /// key or, if the request has no key, an open payment with an equal request. Fails if the key
-    /// was used for a different request.
-    pub(crate) fn earlier(&self, request: &Request) -> Result<Option<Payment>, Failure> {
-        let Some(key) = &request.idempotency_key else {
-            return Ok(self
-                .open_payments()?
-                .into_iter()
-                .find(|payment| payment.request == *request));
+    /// Finds the earlier payment that `request` continues: the payment with the id `named` or, if
+    /// the user has named none, an open payment with an equal request. Fails if the id was used for
+    /// a different request.
+    pub(crate) fn earlier(
+        &self,
+        request: &Request,
+        named: Option<RequestId>,
+    ) -> Result<Option<Payment>, Failure> {
+        let mut open = self.open_payments()?.into_iter();
+        let Some(id) = named else {
+            return Ok(open.find(|payment| !payment.is_named && payment.request == *request));
         };
-        match self.by_key(key)? {
+        // `store` writes the id's file before the `open` file. If an incomplete payment is only in
+        // the id's file, a command was killed between the two writes. That command has sent
+        // nothing, so ignore its payment.
+        let closed = self.read::<Payment>(&self.file_of(id))?.filter(|payment| payment.is_complete);
+        match open.find(|payment| payment.id == id).or(closed) {
             Some(payment) if payment.request != *request => {
-                Err(key_mismatch("a payment with another payee, amount or memo"))
+                Err(id_mismatch("a payment with another payee, amount or memo"))
             }
             found => Ok(found),
         }
     }
 
-    /// Fails if a payment from the pool has this idempotency key.
-    pub(crate) fn check_unused(&self, key: &str) -> Result<(), Failure> {
-        check_unused(&self.file_of(key))
-    }
-
-    /// Finds the open or complete payment with this idempotency key.
-    fn by_key(&self, key: &str) -> Result<Option<Payment>, Failure> {
-        let has_key = |payment: &Payment| payment.request.idempotency_key.as_deref() == Some(key);
-        let open = self.open_payments()?.into_iter().find(has_key);
-        // `store` writes the key's file before the `open` file. If an incomplete payment is only in
-        // the key's file, a command was killed between the two writes. That command has sent
-        // nothing, so ignore its payment.
-        Ok(open.or(self.read::<Payment>(&self.file_of(key))?.filter(|payment| payment.is_complete)))
-    }
-
-    /// Durably adds `payment` to the open payments, or updates it there. If it has an idempotency
-    /// key, it is also written to that key's file.
+    /// Durably writes `payment` to its id's file, and adds it to the open payments or updates it
+    /// there.
     pub(crate) fn store(&self, payment: &Payment) -> Result<(), Failure> {
-        if let Some(key) = &payment.request.idempotency_key {
-            self.write(&self.file_of(key), payment)?;
-        }
+        self.write(&self.file_of(payment.id), payment)?;
         let mut open = self.open_payments()?;
         match open.iter_mut().find(|other| other.id == payment.id) {
             Some(stored) => stored.clone_from(payment),
@@ -266,20 +238,22 @@ impl Journal {
         Box::new(Closing(self, payments))
     }
 
-    /// Removes a payment from the `open` file. A complete payment stays in the file of its
-    /// idempotency key. For an incomplete payment that file is deleted, so that the key can be used
-    /// again.
+    /// Removes a payment from the `open` file. A complete payment stays in the file of its id. For
+    /// an incomplete payment that file is deleted, so that the id can be used again.
     fn close(&self, payment: &Payment) -> Result<(), Failure> {
-        if let Some(file) = payment.request.idempotency_key.as_ref().map(|key| self.file_of(key)) {
-            if payment.is_complete { self.write(&file, payment)? } else { files::remove(&file)? }
+        let own = self.file_of(payment.id);
+        if payment.is_complete {
+            self.write(&own, payment)?
+        } else {
+            files::remove(&own)?
         }
         let (mut open, file) = (self.open_payments()?, self.dir.join(OPEN));
         open.retain(|other| other.id != payment.id);
         if open.is_empty() { files::remove(&file) } else { self.write(&file, &open) }
     }
 
-    fn file_of(&self, idempotency_key: &str) -> PathBuf {
-        key_file(&self.dir, &self.seeds.public, idempotency_key)
+    fn file_of(&self, id: RequestId) -> PathBuf {
+        id_file(&self.dir, &self.seeds.public, id)
     }
 
     /// Returns the cipher for the journal's files, keyed from the seed for private payments.
@@ -337,24 +311,26 @@ mod tests {
         Journal::try_lock(dir.path(), &seeds(1)).unwrap()
     }
 
-    fn complete(key: Option<&str>) -> Payment {
-        let request = Request {
-            amount: Some(Amount(5)),
-            idempotency_key: key.map(Into::into),
-            ..Request::default()
-        };
-        Payment { request, is_complete: true, ..Payment::default() }
+    const ID: RequestId = RequestId([7; 16]);
+
+    fn complete(is_named: bool) -> Payment {
+        let request = Request { amount: Some(Amount(5)), ..Request::default() };
+        Payment { id: ID, is_named, request, is_complete: true, ..Payment::default() }
     }
 
     #[test]
-    fn a_request_continues_its_payment_until_that_is_reported_or_for_ever_with_a_key() {
-        for key in [None, Some("order 17")] {
-            let (dir, payment) = (tempfile::tempdir().unwrap(), complete(key));
+    fn a_request_continues_its_payment_until_that_is_reported_or_for_ever_with_its_id() {
+        for is_named in [false, true] {
+            let (dir, payment) = (tempfile::tempdir().unwrap(), complete(is_named));
+            let earlier = |id| journal(&dir).earlier(&payment.request, id).unwrap();
             journal(&dir).store(&payment).unwrap();
             drop(journal(&dir).closing(vec![payment.clone()]));
-            assert_eq!(journal(&dir).earlier(&payment.request).unwrap(), Some(payment.clone()));
+            assert_eq!(
+                (earlier(None).is_none(), earlier(Some(ID))),
+                (is_named, Some(payment.clone()))
+            );
             journal(&dir).closing(vec![payment.clone()]).note().unwrap();
-            assert_eq!(journal(&dir).earlier(&payment.request).unwrap().is_some(), key.is_some());
+            assert_eq!((earlier(None), earlier(Some(ID))), (None, Some(payment.clone())));
             assert_eq!(journal(&dir).open_payments().unwrap(), []);
         }
     }
@@ -371,35 +347,27 @@ mod tests {
     }
 
     #[test]
-    fn a_key_with_other_terms_is_refused() {
-        let (dir, payment) = (tempfile::tempdir().unwrap(), complete(Some("order 17")));
+    fn an_id_with_other_terms_is_refused() {
+        let (dir, payment) = (tempfile::tempdir().unwrap(), complete(true));
         journal(&dir).store(&payment).unwrap();
         let other = Request { amount: None, ..payment.request };
-        assert_eq!(journal(&dir).earlier(&other).unwrap_err().kind, "idempotency_mismatch");
+        assert_eq!(journal(&dir).earlier(&other, Some(ID)).unwrap_err().kind, "id_mismatch");
     }
 
     #[test]
-    fn public_payments_exclude_private_ones_and_see_the_keys_of_open_ones() {
-        let (dir, seeds) = (tempfile::tempdir().unwrap(), seeds(1));
-        let open = Payment { is_complete: false, ..complete(Some("order 17")) };
+    fn a_payment_that_has_ended_without_paying_gives_its_id_back() {
+        let (dir, open) =
+            (tempfile::tempdir().unwrap(), Payment { is_complete: false, ..complete(true) });
         journal(&dir).store(&open).unwrap();
-        let own = dir_of(dir.path(), &address_of(&seeds.public));
-        let locks = [(); 2].map(|()| files::try_lock_shared(&own).unwrap());
-        assert_eq!(Journal::try_lock(dir.path(), &seeds).unwrap_err().kind, "busy");
-        let check = |key| check_unused(&key_file(&own, &seeds.public, key));
-        assert_eq!(check("order 17").unwrap_err().kind, "idempotency_mismatch");
-        check("order 18").unwrap();
-
-        // A payment that has ended without paying gives its key back.
-        drop(locks);
+        assert!(journal(&dir).file_of(ID).exists());
         journal(&dir).closing(vec![open]).note().unwrap();
-        check("order 17").unwrap();
+        assert!(!journal(&dir).file_of(ID).exists());
     }
 
     #[test]
     fn the_public_secret_does_not_open_the_journal() {
         let dir = tempfile::tempdir().unwrap();
-        journal(&dir).store(&complete(None)).unwrap();
+        journal(&dir).store(&complete(false)).unwrap();
         let thief = Seeds { private: seeds(1).public, ..seeds(1) };
         assert_eq!(
             Journal::unlocked(dir.path(), &thief).open_payments().unwrap_err().kind,
@@ -411,7 +379,7 @@ mod tests {
     fn a_damaged_journal_is_not_taken_for_an_empty_one() {
         let dir = tempfile::tempdir().unwrap();
         let journal = journal(&dir);
-        journal.store(&complete(None)).unwrap();
+        journal.store(&complete(false)).unwrap();
         let path = journal.dir.join(OPEN);
         let mut bytes = std::fs::read(&path).unwrap();
         while bytes.pop().is_some() {

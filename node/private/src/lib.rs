@@ -23,6 +23,8 @@
 //!   signed with a new key and the pool pays for its gas, unless the user names a key for both.
 //! - **A payment has at most one transfer that can still run**, and that transfer expires within
 //!   minutes.
+//! - **The request id of a payment from the pool never leaves the journal.** So it protects only on
+//!   this device.
 //!
 //! The wallet's directory for a network holds `pool/log`, `pool/proving.key`, and one journal per
 //! account under `pool`.
@@ -36,8 +38,8 @@ mod reader;
 pub mod report;
 mod shield;
 
-pub use journal::{Request, has_open_payments, reserve_key};
+pub use journal::{Request, check_public, has_open_payments};
 pub use node::Node;
 pub use payer::{BuyGas, Payer};
 pub use pool::NetworkPool;
-pub use shield::{Deposit, shield};
+pub use shield::{shield, shield_terms};

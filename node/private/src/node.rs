@@ -105,14 +105,20 @@ impl Node {
         &self,
         mut attempt: impl FnMut() -> Result<T, Failure>,
     ) -> Result<T, Failure> {
-        let leave_if_stale = |failure: &Failure| {
+        let started = Instant::now();
+        loop {
+            let outcome = attempt();
+            let Err(failure) = &outcome else { return outcome };
             if failure.kind == STALE
                 && let Ok(connection) = self.remote.connection()
             {
                 connection.leave_endpoint();
             }
-        };
-        retry(self.timeout, || attempt().inspect_err(leave_if_stale))
+            if failure.exit != Exit::Unfinished || started.elapsed() >= self.timeout {
+                return outcome;
+            }
+            std::thread::sleep(PAUSE);
+        }
     }
 
     /// Reads the value under `key` in an object's signed state. Fails with `stale_state` if the
@@ -218,31 +224,6 @@ pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     } else {
         network.dir().with_file_name(founder.to_string()).join("pool")
     }
-}
-
-/// Retries `attempt` while it fails with `Exit::Unfinished`, until the timeout.
-pub(crate) fn retry<T>(
-    timeout: Duration,
-    mut attempt: impl FnMut() -> Result<T, Failure>,
-) -> Result<T, Failure> {
-    let started = Instant::now();
-    loop {
-        match attempt() {
-            Err(failure) if failure.exit == Exit::Unfinished && started.elapsed() < timeout => {
-                std::thread::sleep(PAUSE)
-            }
-            outcome => return outcome,
-        }
-    }
-}
-
-/// Marks a failure that happened while preparing a payment as unfinished. An earlier command may
-/// have sent the same payment, and an endpoint can provoke such a failure at will. So the user must
-/// not conclude from it that the payment has failed for good.
-pub(crate) fn before_payment(mut failure: Failure) -> Failure {
-    failure.message.push_str("\nthis command has sent nothing, but an earlier one may have");
-    failure.exit = Exit::Unfinished;
-    failure
 }
 
 /// Builds the retryable error for outdated signed state. `how` completes the sentence "the node's

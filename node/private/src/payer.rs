@@ -10,8 +10,7 @@
 //!
 //! The rules are:
 //!
-//! 1. A request continues the payment with the same idempotency key or, if it has no key, an equal
-//!    open payment.
+//! 1. A request continues the payment with the same id or, if it names none, an equal open payment.
 //! 2. A transfer is stored in the journal before it is sent. It is resent until signed state proves
 //!    that it has run, that another transfer has spent one of its notes (it is *superseded*), or
 //!    that it has expired.
@@ -26,21 +25,21 @@
 //! Each resend wraps the transfer in a new operation that is signed with a new key. So it does not
 //! matter whether an earlier operation has used up its seq.
 
-use crate::journal::{Journal, Payment, Pending, Request, key_mismatch};
+use crate::journal::{Journal, Payment, Pending, Request, id_mismatch};
 use crate::node::{Node, not_shown};
 use crate::pool::NetworkPool;
 use crate::reader::{Reader, open_for_payment};
 use crate::report;
 use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Report, say};
-use smt_client::journal::MAX_KEY_BYTES;
 use smt_pool::{
     Account, Data as _, Draft, DraftError, Order, Pool, PrivateAddress, Prover, SpendingKey, Status,
 };
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount};
-use smt_wallet::IntoFailure;
-use smt_wallet::secret::{Seeds, random};
+use smt_wallet::ids::Once;
+use smt_wallet::receipts;
+use smt_wallet::secret::Seeds;
 use std::time::{Duration, Instant};
 
 /// The maximum number of transfers that one command makes for a payment. A limit is needed because
@@ -128,34 +127,41 @@ impl<'a> Payer<'a> {
         Ok(())
     }
 
-    /// Makes a payment, or continues the earlier one that matches `request`. With `again`, a
-    /// request without an idempotency key starts a new payment even if an equal one is open.
+    /// Makes a payment, or continues the earlier one that `request` and `once` select.
     ///
     /// # Errors
     /// As long as the payment can still happen, the error has the exit code `Exit::Unfinished`.
-    pub fn pay(mut self, request: Request, again: bool) -> Result<Report, Failure> {
-        let earlier =
-            self.journal.earlier(&request)?.filter(|_| !again || request.idempotency_key.is_some());
-        let is_resumed = earlier.is_some();
-        if !is_resumed && let Some(key) = &request.idempotency_key {
-            self.check_idempotency_key(key)?;
+    pub fn pay(mut self, request: Request, once: &Once) -> Result<Report, Failure> {
+        let named = once.named()?;
+        let earlier = self.journal.earlier(&request, named)?.filter(|_| !once.again);
+        // Only the kept receipts are searched, because asking a node would reveal the id.
+        let is_public =
+            |id| receipts::of_payer(&self.node.network, &self.owner, Some(id)).count() > 0;
+        if earlier.is_none() && named.is_some_and(is_public) {
+            return Err(id_mismatch("a public payment"));
         }
+        let (is_resumed, is_named) = (earlier.is_some(), named.is_some());
+        let id = named.unwrap_or_else(smt_client::new_id);
         let mut payment =
-            earlier.unwrap_or(Payment { id: random()?, request, ..Payment::default() });
+            earlier.unwrap_or(Payment { id, is_named, request, ..Payment::default() });
+        say(&format!("id {}", payment.id));
         match self.complete(&mut payment, IfExpired::Renew) {
             Ok(()) => {
                 // After a request to pay everything, report what is still left in the account.
                 let account = || self.reader.log.scan(&self.key.viewing_key());
                 let left = payment.request.amount.is_none().then(|| account().balance());
-                let report = report::paid(self.node, &self.pool, (&payment, is_resumed), left);
+                let report =
+                    report::paid(self.node, &self.pool, &payment, (is_resumed, is_named), left);
                 // The `reported` handle closes the payment in the journal once the report is
                 // printed.
                 Ok(Report { reported: Some(self.journal.closing(vec![payment])), ..report })
             }
-            Err(mut failure) => {
+            Err(failure) => {
                 // A final error closes the payment too. After any other it stays open.
-                failure.reported =
-                    (failure.exit != Exit::Unfinished).then(|| self.journal.closing(vec![payment]));
+                let is_final = failure.exit != Exit::Unfinished;
+                let mut failure =
+                    failure.with("request_id", payment.id.to_string()).with("final", is_final);
+                failure.reported = is_final.then(|| self.journal.closing(vec![payment]));
                 Err(failure)
             }
         }
@@ -172,19 +178,6 @@ impl<'a> Payer<'a> {
             outcomes.push((payment, outcome));
         }
         report::finished(&self.pool, outcomes, self.journal)
-    }
-
-    /// Fails if the idempotency key has an invalid length, or if a public payment has used it.
-    fn check_idempotency_key(&self, key: &str) -> Result<(), Failure> {
-        if !(1..=MAX_KEY_BYTES).contains(&key.len()) {
-            let text = format!("an idempotency key has 1 to {MAX_KEY_BYTES} bytes");
-            return Err(Failure::text(Exit::Failed, "invalid_value", text));
-        }
-        let public =
-            self.node.network.journal(self.owner).by_key(key).map_err(IntoFailure::into_failure)?;
-        public.map_or(Ok(()), |entry| {
-            Err(key_mismatch(&format!("the public payment {}", entry.id())))
-        })
     }
 
     /// Drives a payment to completion. An error is final only if the payment has paid nothing and
@@ -250,7 +243,7 @@ impl<'a> Payer<'a> {
                 return Err(Failure::text(Exit::Failed, kind, text));
             }
             // The payment is partly paid, which happens only when the whole balance is withdrawn.
-            // Mark it as complete, so that reusing its idempotency key cannot pay again.
+            // Mark it as complete, so that reusing its id cannot pay again.
             say(&format!("{why}, so it ends with what it has paid"));
             payment.is_complete = true;
         }
@@ -447,7 +440,7 @@ fn explain_refusal(failure: &Failure) -> Result<(), Failure> {
         _ => "Try another node (--rpc URL)",
     };
     let text = format!(
-        "the node says that the pool has refused the transfer: {}. {advice}",
+        "the node says that the pool would not take the transfer: {}. {advice}",
         failure.message
     );
     Err(Failure::text(Exit::Failed, &failure.kind, text))

@@ -9,7 +9,7 @@
 //! shard's committee has signed.
 
 use crate::files;
-use crate::node::{Node, before_payment, not_shown};
+use crate::node::{Node, not_shown};
 use smt_api::error::ErrorKind;
 use smt_api::methods;
 use smt_api::schema::ObjectQuery;
@@ -20,6 +20,7 @@ use smt_pool::{
     ProverError, Terms, VerifyingKey,
 };
 use smt_types::Address;
+use smt_wallet::ids::unsettled;
 
 /// The wallet's safety margin on the storage fee, in units of storage. The price of storage rises
 /// as units are sold, so a purchase by somebody else could make the wallet's fee too low. The
@@ -74,8 +75,8 @@ impl NetworkPool {
         let query = ObjectQuery { object: node.network.show(&self.address).into() };
         match node.retry(|| node.remote.call::<methods::GetObject>(&query)) {
             Err(failure) if failure.kind == ErrorKind::UnknownObject.word() => Ok(false),
-            // `before_payment` marks an error as not final, since an earlier command may have paid.
-            found => found.map(|_| true).map_err(before_payment),
+            // `unsettled` marks an error as not final, since an earlier command may have paid.
+            found => found.map(|_| true).map_err(unsettled),
         }
     }
 

@@ -9,12 +9,13 @@
 //! committee has signed.
 
 use crate::files;
-use crate::node::{Node, before_payment, not_shown, stale};
+use crate::node::{Node, not_shown, stale};
 use crate::pool::NetworkPool;
 use smt_api::schema::ReadMode;
 use smt_base::output::{Exit, Failure, say};
 use smt_ledger::objects::TIME_KEY;
 use smt_pool::{Data as _, ENTRIES, Entry, Head, Log, Pool, Status, Transfer};
+use smt_wallet::ids::unsettled;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -34,7 +35,7 @@ pub(crate) fn open_for_payment<'a>(
 ) -> Result<(Pool, Reader<'a>), Failure> {
     let opened = Reader::open(node, pool).and_then(|reader| Ok((pool.priced(node)?, reader)));
     // Mark any error as not final, because an earlier command may have sent the same payment.
-    opened.map_err(before_payment)
+    opened.map_err(unsettled)
 }
 
 /// Returns the index from which to fetch, when the wallet has `stored` of the log's `all` entries.

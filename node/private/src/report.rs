@@ -12,7 +12,6 @@ use crate::pool::NetworkPool;
 use crate::reader::Reader;
 use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report, lines, say};
-use smt_client::send::Sent;
 use smt_pool::{Event, EventKind, Pool, PrivateAddress, Status, ViewingKey};
 use smt_types::{Amount, PaymentId};
 use smt_wallet::network::Network;
@@ -121,15 +120,14 @@ pub fn open_payments(network: &Network, seeds: &Seeds) -> Result<Vec<(String, Va
 
 /// Formats an open payment and its deadline as a line of text and as a JSON object.
 fn open_payment(payment: &Payment) -> (String, Value) {
-    let (Request { payee, amount, memo, idempotency_key }, expiry) =
-        (&payment.request, expiry(payment));
+    let (Request { payee, amount, memo }, expiry) = (&payment.request, expiry(payment));
     let until =
         expiry.as_ref().map(|time| format!(", with the deadline {time}")).unwrap_or_default();
     let json = json!({
         "payee": payee,
         "amount": amount.or(payment.all).map(|amount| amount.to_string()),
         "memo": hex::encode(memo),
-        "idempotency_key": idempotency_key,
+        "request_id": payment.id.to_string(),
         "expires": expiry,
     });
     (format!("a private payment of {}{until}", describe_request(&payment.request)), json)
@@ -216,28 +214,31 @@ pub(crate) fn announce_fees(pool @ Pool { fee, .. }: &Pool) {
     }
 }
 
-/// Reports a completed deposit. `sent` is the public payment to the pool, and `note` is the value
-/// of the new note, after the storage fee.
-pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> Report {
-    let (id, fee, storage_fee) = (sent.entry.id(), pool.fee, pool.storage_fee().0);
+/// Reports a completed deposit. `paid` is the public payment to the pool, and `pool` has the fees
+/// that it has paid. `is_named` tells whether the user has named its id.
+pub(crate) fn shielded(
+    node: &Node,
+    pool: &Pool,
+    paid: &smt_client::Payment,
+    is_named: bool,
+) -> Report {
+    let (id, fee, storage_fee) = (&paid.id, pool.fee, pool.storage_fee().0);
+    let note = paid.amount.saturating_sub(storage_fee);
     let mut human = format!("shielded {note}\n{VERIFIED}");
     human.extend(
         (fee.0 > 0 || storage_fee > 0).then(|| format!("\nfee {fee}, storage fee {storage_fee}")),
     );
-    // `resumed` adds a line if an earlier command has made the payment. `key` is the idempotency
-    // key.
-    human.push_str(&format!("\npayment {id}{}", resumed(sent.resumed, sent.entry.key.is_some())));
+    human.push_str(&format!("\npayment {id}{}", resumed(paid.replayed, is_named)));
     let json = json!({
-        "id": id.to_string(),
+        "id": id,
         "stage": "final",
         "paid": true,
         "pool": node.network.show(&pool.address),
-        "amount": sent.entry.signed.payment.amount.to_string(),
+        "amount": paid.amount.to_string(),
         "shielded": note.to_string(),
         "fee": fee.to_string(),
         "storage_fee": storage_fee.to_string(),
-        "resumed": sent.resumed,
-        "idempotency_key": sent.entry.key,
+        "resumed": paid.replayed,
     });
     Report::new(human, json)
 }
@@ -251,21 +252,17 @@ fn ids(pool: &Pool, payment: &Payment) -> Vec<String> {
         .collect()
 }
 
-/// Reports a completed payment. `is_resumed` tells whether an earlier command began it, and `left`
-/// is the remaining balance after a request to pay everything.
+/// Reports a completed payment. `is_resumed` tells whether an earlier command began it, and
+/// `is_named` whether this one has named its id. `left` is the remaining balance after a request to
+/// pay everything.
 pub(crate) fn paid(
     node: &Node,
     pool: &Pool,
-    (payment, is_resumed): (&Payment, bool),
+    payment: &Payment,
+    (is_resumed, is_named): (bool, bool),
     left: Option<Amount>,
 ) -> Report {
-    let Payment {
-        request: Request { payee, memo, idempotency_key, .. },
-        transfers,
-        paid,
-        fees,
-        ..
-    } = payment;
+    let Payment { request: Request { payee, memo, .. }, transfers, paid, fees, .. } = payment;
     let mut human = if PrivateAddress::has_prefix(payee) {
         format!("paid {paid} in private to {payee}\n{VERIFIED}")
     } else {
@@ -285,7 +282,7 @@ pub(crate) fn paid(
         )
     }));
     // Add a line of explanation if an earlier command has made the payment.
-    human.push_str(resumed(is_resumed, idempotency_key.is_some()));
+    human.push_str(resumed(is_resumed, is_named));
     let json = json!({
         "stage": "final",
         "paid": true,
@@ -296,7 +293,7 @@ pub(crate) fn paid(
         "memo": hex::encode(memo),
         "transfers": transfers,
         "resumed": is_resumed,
-        "idempotency_key": idempotency_key,
+        "request_id": payment.id.to_string(),
         "ids": ids,
         "left": left.map(|left| left.to_string()),
     });
@@ -319,13 +316,13 @@ pub(crate) fn finished(
             Err(failure) if is_open => ("unknown", format!("still open: {}", failure.message)),
             Err(failure) => ("void", format!("not paid: {}", failure.message)),
         };
-        let Request { payee, amount, memo, idempotency_key } = &payment.request;
+        let Request { payee, amount, memo } = &payment.request;
         texts.push(format!("{}\n  {text}", describe_request(&payment.request)));
         payments.push(json!({
             "payee": payee,
             "amount": amount.unwrap_or(payment.paid).to_string(),
             "memo": hex::encode(memo),
-            "idempotency_key": idempotency_key,
+            "request_id": payment.id.to_string(),
             "outcome": word,
             "ids": ids(pool, &payment),
         }));

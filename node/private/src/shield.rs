@@ -1,44 +1,36 @@
 //! Deposits public money into the shielded pool, for `smt-node wallet shield`.
 //!
-//! A deposit is an ordinary public payment to the pool. Its memo specifies the owner of the new
-//! note, in a form that others cannot read.
+//! A deposit is an ordinary public payment to the pool, so its request id makes it happen once. Its
+//! memo specifies the owner of the new note, in a form that others cannot read.
 //!
-//! An account has two journals, one for public payments and one for private payments. A deposit is
-//! recorded in the public journal and is retried like any public payment. The private journal is
-//! used only for its lock, and to check that no private payment has the same idempotency key.
+//! The memo follows from the viewing key and the id, so every device can recognise the deposit that
+//! an id has made. Only the part that names the storage fee can differ between attempts. The id is
+//! public, but without the viewing key the memo still looks random. Equal memos would not make
+//! equal nullifiers either, because a nullifier depends on its note's position.
 
-use crate::journal::Journal;
-use crate::node::{Node, before_payment};
+use crate::node::Node;
 use crate::pool::NetworkPool;
 use crate::report;
-use smt_base::output::{Exit, Failure, Report, Reported};
-use smt_client::journal::{Entry, JournalError};
-use smt_client::send::{Patience, Progress, Request};
-use smt_pool::{Pool, SpendingKey};
+use smt_base::output::{Exit, Failure, Report};
+use smt_client::{Payment, Stage};
+use smt_pool::{Deposit, Pool, SpendingKey};
+use smt_types::Amount;
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Amount};
-use smt_wallet::secret::{Seeds, random};
-use smt_wallet::send::Sender;
-use smt_wallet::{IntoFailure, ReportedPayments};
-use std::time::Duration;
+use smt_wallet::ids::{Once, unsettled};
+use smt_wallet::secret::Seeds;
+use smt_wallet::send::{Sender, Terms, failed};
 
-/// What the user wants to move into the pool.
-#[derive(Clone, Debug)]
-pub struct Deposit {
-    /// The amount, or `None` for the whole public balance less the network's fee. The pool deducts
-    /// its storage fee from this amount.
-    pub amount: Option<Amount>,
-    /// All requests with the same idempotency key refer to the same payment.
-    pub idempotency_key: Option<String>,
-    /// How far back to search for a payment that another device has made with the same idempotency
-    /// key.
-    pub idempotency_period: Duration,
-    /// Pay again even if an equal deposit is unfinished.
-    pub again: bool,
+/// Describes a deposit of `amount` for the list of open ids.
+#[must_use]
+pub fn shield_terms(amount: Option<Amount>) -> String {
+    format!("{}the shielded pool", Terms::start(amount))
 }
 
 /// Makes a deposit, or continues one that an earlier command began, and waits for proof that the
 /// pool has accepted or refused it. `named` is the pool that the network's genesis names.
+///
+/// Without `amount`, it deposits the whole public balance less the network's fee. The pool deducts
+/// its storage fee from the amount.
 ///
 /// # Errors
 /// `deposit_too_small`, a refusal by the pool, or any error of a public payment. It also fails if
@@ -47,133 +39,49 @@ pub fn shield(
     node: &Node,
     named: &NetworkPool,
     seeds: &Seeds,
-    deposit: &Deposit,
+    amount: Option<Amount>,
+    once: &Once,
 ) -> Result<Report, Failure> {
-    // Without the lock, two commands could choose different memos for one idempotency key, or the
-    // same memo for two deposits.
-    let lock =
-        node.retry(|| Journal::try_lock(&crate::node::journals_dir(node.network()), seeds))?;
-    // Look for the idempotency key in the private journal only if the public journal does not have
-    // it, which means that the deposit is new. If we always looked, an unreadable private journal
-    // would make an unfinished deposit look as if it had failed.
-    let public = node.network.journal(smt_wallet::address_of(&seeds.public));
-    if let Some(key) = &deposit.idempotency_key
-        && public.by_key(key).map_err(IntoFailure::into_failure)?.is_none()
-    {
-        lock.check_unused(key)?;
+    if let Some(id) = once.named()? {
+        crate::check_public(&node.network, &seeds.public, id)?;
     }
-    // `head` proves that the pool is ready, and `priced` fetches its current fees. `before_payment`
-    // marks an error as not final, because an earlier command may have sent this deposit.
+    // `head` proves that the pool is ready, and `priced` fetches its current fees.
     let pool =
-        node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(before_payment)?;
-    let key = SecretKey::from_seed(*seeds.public.as_bytes());
-    let request = deposit.request(node, &pool, seeds)?;
-    // A resumed deposit pays the storage fee that is recorded in its memo, not the current fee. The
-    // memo records the fee as `doublings`, the number of times that the base fee is doubled.
-    let named_in_memo = smt_pool::Deposit::from_memo(&String::from_utf8_lossy(&request.memo));
-    let pool =
-        Pool { doublings: named_in_memo.map_or(pool.doublings, |memo| memo.doublings), ..pool };
+        node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(unsettled)?;
     report::announce_fees(&pool);
-    let note = request
-        .amount
-        .checked_sub(pool.storage_fee())
-        .filter(|_| request.amount >= pool.least_deposit());
-    let note = note.ok_or_else(|| {
-        let text = format!(
-            "this pool takes deposits of at least {}, not {}",
-            pool.least_deposit(),
-            request.amount
-        );
-        Failure::text(Exit::Failed, "deposit_too_small", text)
-    })?;
-
-    let sender = Sender::new(&node.remote, &node.network, key.public().address());
-    let shown = |seq| {
-        Box::new(ReportedDeposit {
-            payments: ReportedPayments(sender.journal.clone(), vec![seq]),
-            _lock: lock,
-        }) as _
+    let key = SecretKey::from_seed(*seeds.public.as_bytes());
+    let (payer, viewer) =
+        (key.public().address(), SpendingKey::from_seed(seeds.private.as_bytes()).viewing_key());
+    let sender = Sender::new(&node.remote, &node.network, payer, node.timeout)?;
+    let request = sender.begin(shield_terms(amount), once)?;
+    let nonce = blake3::derive_key("smt-node deposit nonce", &request.id.0);
+    let terms = |doublings| {
+        let memo = viewer.deposit_memo(&payer, &nonce, doublings).into_bytes();
+        Terms { payee: pool.address, amount, memo }
     };
-    // For a payment to an object, waiting for `Credited` means waiting for the object's reply.
-    match sender.send(&key, &request, Patience::new(Progress::Credited, node.timeout)) {
-        Ok(sent) => Ok(Report {
-            reported: Some(shown(sent.entry.seq())),
-            ..report::shielded(node, &pool, &sent, note)
-        }),
-        Err(error) => {
-            // `settled` returns the payment's seq if the error is its final outcome. Only then is
-            // the payment marked as reported.
-            let (reported, mut failure) = (error.settled().map(shown), error.into_failure());
-            failure.reported = reported;
-            Err(failure)
+    let is_same = |paid: &Payment| doublings(paid).is_some_and(|fee| terms(fee).are_met_by(paid));
+    let deposit = || {
+        let (offered, least) =
+            (amount.map_or_else(|| sender.payable(&key), Ok)?, pool.least_deposit());
+        // An earlier attempt may have paid before the least deposit rose.
+        if offered < least && (request.is_new || sender.is_unused(request.id)?) {
+            let text = format!("this pool takes deposits of at least {least}, not {offered}");
+            return Err(Failure::text(Exit::Failed, "deposit_too_small", text));
         }
-    }
-}
-
-impl Deposit {
-    /// Builds the public payment request. Memos are random, so a request that continues an earlier
-    /// payment reuses that payment's memo.
-    fn request(&self, node: &Node, pool: &Pool, seeds: &Seeds) -> Result<Request, Failure> {
-        let (payer, key) = (
-            smt_wallet::address_of(&seeds.public),
-            SpendingKey::from_seed(seeds.private.as_bytes()),
-        );
-        let earlier =
-            self.earlier(node, payer, &pool.address).map_err(IntoFailure::into_failure)?;
-        let earlier = earlier.map(|entry| entry.signed.payment);
-        let amount = match self.amount.or(earlier.as_ref().map(|payment| payment.amount)) {
-            Some(amount) => amount,
-            None => Sender::new(&node.remote, &node.network, payer)
-                .payable(&payer, Patience::new(Progress::Final, node.timeout))
-                .map_err(IntoFailure::into_failure)?,
-        };
-        let memo = match earlier {
-            Some(payment) => payment.memo.to_vec(),
-            // The memo hides the new note's owner, and records the storage fee as `doublings`.
-            None => key.viewing_key().deposit_memo(&payer, &random()?, pool.doublings).into_bytes(),
-        };
-        let (idempotency_key, idempotency_period) =
-            (self.idempotency_key.clone(), self.idempotency_period);
-        Ok(Request {
-            idempotency_key,
-            idempotency_period,
-            ..Request::new(pool.address, amount, memo)
-        })
-    }
-
-    /// Finds the earlier public payment that this deposit continues. That is the payment with the
-    /// same idempotency key or, without a key, an equal deposit whose outcome has not been printed
-    /// yet.
-    fn earlier(
-        &self,
-        node: &Node,
-        payer: Address,
-        pool: &Address,
-    ) -> Result<Option<Entry>, JournalError> {
-        let journal = node.network.journal(payer);
-        let is_equal = |Entry { signed, key }: &Entry| {
-            key.is_none()
-                && signed.payment.payee == *pool
-                && self.amount.is_none_or(|amount| amount == signed.payment.amount)
-        };
-        match &self.idempotency_key {
-            Some(key) => journal.by_key(key),
-            None if self.again => Ok(None),
-            None => Ok(journal.open_entries()?.into_iter().find(is_equal)),
+        // For a payment to an object, waiting for `Credited` means waiting for the object's reply.
+        sender.pay(&key, &request, &terms(pool.doublings), is_same, Stage::Credited)
+    };
+    match deposit() {
+        Ok(paid) => {
+            let pool = Pool { doublings: doublings(&paid).unwrap_or_default(), ..pool };
+            Ok(request.answered(report::shielded(node, &pool, &paid, once.id.is_some())))
         }
+        Err(failure) => Err(failed(request, failure)),
     }
 }
 
-/// A handle that marks the deposit as reported in the public journal once the command has printed
-/// its outcome. It holds the account's lock until then.
-#[derive(Debug)]
-struct ReportedDeposit {
-    payments: ReportedPayments,
-    _lock: Journal,
-}
-
-impl Reported for ReportedDeposit {
-    fn note(&self) -> Result<(), Failure> {
-        self.payments.note()
-    }
+/// Returns the storage fee that a deposit has paid, as the number of times that the base fee is
+/// doubled. Returns `None` if the payment is no deposit.
+fn doublings(payment: &Payment) -> Option<u8> {
+    Some(Deposit::from_memo(payment.memo_text()?)?.doublings)
 }

@@ -100,7 +100,8 @@ pub fn archived(
     // the index among the credits that objects have sent in this cut.
     let mut received = 0u64..;
     let mut list = |credit: &Credit, paid: u64, received: u64| {
-        if credit.has_money() && credit.payer == *account {
+        // A cancellation has no money, but uses a seq and a fee.
+        if credit.payer == *account && (credit.has_money() || !account.is_object()) {
             entries.push((
                 stored::paid_key(account, epoch, Seq(paid)),
                 entry_for(credit, true, epoch),

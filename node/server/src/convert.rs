@@ -4,7 +4,7 @@
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, WaitFor};
 use smt_api::stage::Stage;
-use smt_api::wire::{Decimal, Hex32, HexBytes};
+use smt_api::wire::{Decimal, Hex32, HexBytes, Uuid};
 use smt_consensus::Reject;
 use smt_replica::watches::SubmitError;
 use smt_types::address::Hrp;
@@ -47,7 +47,10 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
         Reject::WrongShard { .. } => RpcError::new(ErrorKind::Internal, text),
         // The payment is malformed, for example because its amount is zero.
         Reject::Form(error) => (*error).into(),
-        Reject::UnknownAccount => RpcError::new(ErrorKind::UnknownAccount, text),
+        // The same bytes go through once the account has money.
+        Reject::UnknownAccount => RpcError::new(ErrorKind::UnknownAccount, text).retryable(true),
+        Reject::IdUsed { by, .. } => RpcError::new(ErrorKind::IdUsed, text).with("used_by", by),
+        Reject::IdTooOld { .. } => RpcError::new(ErrorKind::TooOld, text),
         // The seq is already used, but we do not know by which payment. It could have been this
         // very payment, so report that the record is gone (`Pruned`) instead of a conflict.
         Reject::SeqTooLow { next, .. } => {
@@ -100,7 +103,7 @@ pub(crate) fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::Paymen
         payee: text(&payment.payee),
         amount: Decimal(payment.amount.0),
         memo: HexBytes(payment.memo.to_vec()),
-        nonce: Decimal(payment.nonce),
+        request_id: Uuid::of(payment.request),
         signature: HexBytes(signed.signature.0.to_vec()),
     }
 }

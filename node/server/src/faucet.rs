@@ -10,6 +10,8 @@
 //! It resubmits the payment until a cut has used its seq. After signing, the faucet never returns a
 //! retryable error, because the client's retry would request a second payment.
 //!
+//! Its payments need no request id, because it signs each only once.
+//!
 //! A limited faucet must never sign a seq twice or exceed its limits. To survive crashes, it keeps
 //! its book on disk. To withstand a Byzantine replica, it runs on a node of its account's shard,
 //! usually a follower, and takes its seq, its balance and the date from cuts that the node has

@@ -18,7 +18,7 @@
 //! | [`link`] | carries calls to one replica, and their answers back |
 //! | [`preference`] | chooses the replica that is asked first |
 //! | [`hedged`] | starts attempts one after another, without waiting long for any |
-//! | [`failures`] | keeps one replica's final error from reaching the client |
+//! | [`failures`] | keeps one replica's permanent error from reaching the client |
 //! | [`quorum_read`] | combines the answers of several replicas |
 //! | [`homes`] | knows which shards to ask for the id of a payment or operation |
 
@@ -29,7 +29,7 @@ mod link;
 mod preference;
 mod quorum_read;
 
-pub(crate) use failures::is_final;
+pub(crate) use failures::is_permanent;
 pub(crate) use quorum_read::Enough;
 
 use crate::context::{self, after};
@@ -183,7 +183,7 @@ impl Forwarder {
         self.ask_shard(shard, &Request::of::<M>(params)).await
     }
 
-    /// Returns the first well-formed answer from a replica of `shard`. A final error counts only
+    /// Returns the first well-formed answer from a replica of `shard`. A permanent error counts only
     /// once an honest replica has reported it. Several replicas may receive the call, so it must be
     /// idempotent.
     pub(crate) async fn ask_shard<R: DeserializeOwned>(
@@ -567,7 +567,7 @@ impl Forwarder {
         self.liars(shard) > 0
     }
 
-    /// Returns how many replicas of `shard` may be Byzantine while it stays safe. A final error has
+    /// Returns how many replicas of `shard` may be Byzantine while it stays safe. A permanent error has
     /// no proof, so more than these must report it.
     fn liars(&self, shard: ShardAddress) -> usize {
         self.node.view.network.committee(shard).map_or(0, |committee| committee.liars_max())

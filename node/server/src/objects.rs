@@ -15,6 +15,7 @@ mod admission;
 mod errors;
 mod log;
 mod usage;
+mod verdicts;
 
 pub(crate) use errors::{answer_of, is_unaccepted};
 

@@ -9,7 +9,7 @@
 //! | [`accounts`], `histories` | balances, credits and account histories of this shard |
 //! | [`epochs`] | everything that this shard has decided, for indexers |
 //! | [`receipts`], `batches` | build receipts from stored batches |
-//! | [`lookup`], `seqs` | find payments by id, and by their payer's seqs |
+//! | [`lookup`], [`requests`] | find payments by their ids, and by their request ids |
 //! | [`records`] | proves credits and outcomes with the shard's history |
 //! | [`submit`], `counters` | submit the payments of this shard to the core, and count them |
 
@@ -21,11 +21,11 @@ mod histories;
 pub(crate) mod lookup;
 pub(crate) mod receipts;
 pub(crate) mod records;
+pub(crate) mod requests;
 pub(crate) mod seq_search;
-mod seqs;
 pub(crate) mod submit;
 
-use crate::forwarder::{Forwarder, Request};
+use crate::forwarder::{Forwarder, Request, is_permanent};
 use crate::node::Node;
 use accounts::Accounts;
 use counters::Outcome;
@@ -70,8 +70,8 @@ impl Payments {
     pub(crate) async fn submit_all(&self, payments: Vec<HexBytes>, wait: WaitFor) -> Vec<Outcome> {
         let (mut outcomes, mut homes, mut payees) =
             (BTreeMap::new(), ByShard::new(), BTreeMap::new());
-        for (index, bytes) in payments.into_iter().enumerate() {
-            let payment = match self.decode(&bytes) {
+        for (index, bytes) in payments.iter().enumerate() {
+            let payment = match self.decode(bytes) {
                 Ok(payment) => payment,
                 Err(error) => {
                     outcomes.insert(index, Err(error));
@@ -98,6 +98,7 @@ impl Payments {
         });
         outcomes.extend(join_all(submitted).await.into_iter().flatten());
         let mut outcomes: Vec<Outcome> = outcomes.into_values().collect();
+        self.retry_too_old(&payments, &mut outcomes, first).await;
         if wait == WaitFor::Credited {
             self.wait_credited(&mut outcomes, &payees).await;
         }
@@ -135,6 +136,39 @@ impl Payments {
             .chunks(if has_calls { CALLS_PER_SUBMIT } else { PAYMENTS_MAX })
             .map(|part| self.forward(home, part, wait));
         join_all(parts).await.into_iter().flatten().collect()
+    }
+
+    /// Offers the payments whose request ids one replica has found too old to the other replicas of
+    /// their shards, because those may remember more. Updates the outcomes of these payments.
+    async fn retry_too_old(&self, payments: &[HexBytes], outcomes: &mut [Outcome], wait: WaitFor) {
+        let is_too_old = |outcome: &Outcome| {
+            outcome.as_ref().is_err_and(|error| error.kind == ErrorKind::TooOld)
+        };
+        let mut homes = BTreeMap::<_, Vec<_>>::new();
+        for (bytes, outcome) in payments.iter().zip(outcomes).filter(|(_, one)| is_too_old(one)) {
+            let Ok(payment) = self.decode(bytes) else { continue };
+            let home = payment.slot().payer.shard(self.node.level());
+            homes.entry(home).or_default().push((payment.payment().clone(), outcome));
+        }
+        for (home, mut open) in homes {
+            for seat in self.node.view.network.seats(home).filter(|seat| *seat != self.node.id()) {
+                for part in open.chunks_mut(CALLS_PER_SUBMIT) {
+                    let payments = part.iter().map(|(payment, _)| payment.clone()).collect();
+                    let submit = Submit { wait, payments: Bounded::truncated(payments) };
+                    let request = Request::new(SUBMIT, submit.to_bytes());
+                    let reply = self.forwarder.ask_patiently::<SubmittedAll>(seat, &request).await;
+                    let Ok(reply) = reply else { break };
+                    for ((_, outcome), other) in part.iter_mut().zip(reply.outcomes) {
+                        // One replica must not be able to make the client give up.
+                        let other = other.into_result();
+                        if !other.as_ref().is_err_and(is_permanent) {
+                            **outcome = other;
+                        }
+                    }
+                }
+                open.retain(|(_, outcome)| is_too_old(outcome));
+            }
+        }
     }
 
     /// Forwards a chunk of payments to the replicas of `home`, and returns one outcome per payment.

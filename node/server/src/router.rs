@@ -26,6 +26,7 @@ use crate::payments::epochs;
 use crate::payments::lookup::{Lookup, Search};
 use crate::payments::receipts::Receipts;
 use crate::payments::records::Records;
+use crate::payments::requests;
 use crate::payments::seq_search::SeqSearch;
 use crate::payments::submit::Gateway;
 use crate::proofs::exchange::ProofExchange;
@@ -182,7 +183,7 @@ impl Router {
         let found = self.lookup.find(params.id, Search::EveryReplica).await?;
         let shard = self.node.shard(&found.shard)?;
         // Another node may have found the payment in a cut that this one does not have yet. This
-        // node would call the payment unknown or pruned, which are final errors.
+        // node would call the payment unknown or pruned, which are permanent errors.
         if self.node.is_in(shard) {
             let decided = self.node.ask(|replica, _| replica.decided()).await?;
             if found.epoch.is_none_or(|epoch| epoch.0 > decided.0) {
@@ -190,24 +191,6 @@ impl Router {
             }
         }
         self.answer_in::<M>(shard, CUTS, params).await
-    }
-
-    /// Answers a method that reads an account's list of past payments, which not every node keeps.
-    ///
-    /// It answers here if this node `can_answer` for `shard` and keeps those lists. Otherwise it
-    /// asks the shard's replicas, and picks the reply that reaches furthest back. `missed` returns
-    /// the number of early epochs that a reply leaves out.
-    async fn answer_from_histories<M: Local>(
-        &self,
-        shard: ShardAddress,
-        can_answer: CanAnswer,
-        params: M::Params,
-        missed: impl Fn(&M::Reply) -> u64,
-    ) -> Result<M::Reply, RpcError> {
-        if can_answer(&self.node, shard) && self.node.handle.has_histories {
-            return self.answer_here::<M>(params).await;
-        }
-        self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(&params), missed).await
     }
 
     /// Returns `answer`, unless it is the error `pruned`. In that case asks the shard's replicas,
@@ -330,6 +313,18 @@ impl Router {
         }
     }
 
+    /// Routes `smt_getRequests` to a replica of the payer's shard, and to the others for the ids that
+    /// are too old for it.
+    async fn get_requests(
+        &self,
+        params: schema::RequestsQuery,
+    ) -> Result<schema::Requests, RpcError> {
+        let shard = self.node.home(&params.address)?;
+        let mut reply = self.answer_in::<methods::GetRequests>(shard, LIVE, params.clone()).await?;
+        requests::ask_others(&self.node, &self.forwarder, params, &mut reply).await?;
+        Ok(reply)
+    }
+
     /// Routes `smt_getAccountHistory`. It also remembers the shards of the listed payments, because
     /// the client may look them up next.
     async fn get_account_history(
@@ -346,9 +341,13 @@ impl Router {
             let is_oldest = if is_forwards { is_from_start } else { page.next.is_none() };
             page.first_epoch.filter(|_| is_oldest).map_or(0, |first| first.0)
         };
-        let history = self
-            .answer_from_histories::<methods::GetAccountHistory>(shard, CUTS, params, missed)
-            .await?;
+        // Not every node keeps account histories.
+        let history = if self.node.is_in(shard) && self.node.handle.has_histories {
+            self.answer_here::<methods::GetAccountHistory>(params).await?
+        } else {
+            let request = Request::of::<methods::GetAccountHistory>(&params);
+            self.forwarder.ask_for_longest_past(shard, &request, missed).await?
+        };
         for entry in &history.entries {
             // A payment is found in its payer's shard, so an incoming one in the counterparty's.
             let payer = self
@@ -483,6 +482,8 @@ impl Router {
                         .await?,
                 )
             }
+            // Sign what became of a call, for a replica that collects a verdict.
+            forwarded::FINDING => success(&self.objects.serve_finding(parse(params)?).await?),
             // Run a watched getter, and also return which keys it has read.
             forwarded::EVALUATE => success(&self.objects.evaluate(decode(text(params)?)?).await?),
             // Run several getters on one state.
@@ -581,7 +582,8 @@ implement!(Local::answer(router, params) {
     GetEpochs => epochs::get_epochs(&router.node, params),
     GetHistoryReceipt => router.records.get_history_receipt(params),
     GetReceipt => router.receipts.get_receipt(params),
-    GetPayerReceipts => router.lookup.get_payer_receipts(&router.receipts, params),
+    GetRequests => requests::get_requests(&router.node, &router.receipts, params),
+    GetVerdict => router.objects.get_verdict(&router.forwarder, params),
     GetCounters => router.gateway.get_counters(params),
     CallFaucet => router.faucet.faucet(params),
     GetOperation => router.get_operation(params),
@@ -633,8 +635,11 @@ implement!(Routed::call(router, params) {
     GetEpochs => context::within(params.timeout(), router.get_epochs(params)),
     GetAccount => router.get_account(params),
     GetAccountHistory => router.get_account_history(params),
-    GetPayerReceipts => router
-        .answer_from_histories::<Self>(router.node.home(&params.address)?, LIVE, params, |_| 0),
+    GetRequests => router.get_requests(params),
+    GetVerdict => {
+        let object = signed_operation(&params.operation, MAX_OPERATION_BYTES)?.operation.object;
+        router.answer_in::<Self>(object.shard(router.node.level()), LIVE, params)
+    },
     GetTransaction => router.lookup.find_with_credit(params.id, Search::EveryReplica),
     GetOperation => {
         let home = params.object.as_ref().map(|object| router.node.home(object)).transpose()?;

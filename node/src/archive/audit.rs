@@ -302,7 +302,7 @@ fn report(
         let (kind, credit) = match line.movement {
             // The account has made this payment, or received it from a key of the same shard.
             Movement::Payment(signed) => (
-                if line.change < 0 { "paid" } else { "received" },
+                if line.change <= 0 { "paid" } else { "received" },
                 Some(Credit::of_payment(&signed.payment)),
             ),
             // The account is the shard's fee account, and has collected a cut's fees.

@@ -75,7 +75,9 @@ impl Table {
     /// Returns the names of the table's columns, in their order in a CSV file.
     fn columns(self) -> impl Iterator<Item = &'static str> {
         let own = match self {
-            Table::Payments | Table::Credits => "id kind payer seq payee amount fee memo",
+            Table::Payments | Table::Credits => {
+                "id kind payer seq payee amount fee memo request_id"
+            }
             Table::Postings => "account amount reason id",
             Table::Operations => {
                 "id ordinal object caller method arguments arguments_json answer answer_json error"
@@ -358,6 +360,9 @@ impl Export {
             output.save_progress(shard, decided.cut.epoch())?;
             progress.reach(decided.cut.epoch());
         }
+        // An archive trails its shard, so say where the table ends.
+        drop(progress);
+        say(&format!("shard {}: epochs {} to {}", folder.trust().shard(), span.first, span.last));
         Ok(())
     }
 }

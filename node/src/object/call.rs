@@ -12,7 +12,7 @@
 //! An object's *description* lists the names, ids and types of its methods and events.
 
 use super::cli::Call;
-use super::operate::Signing;
+use super::operate::{self, Signing};
 use super::purchase::buy_missing_gas;
 use super::session::{FoundObject, Session, method, usage};
 use super::{gas, ownership, preview, storage};
@@ -23,11 +23,11 @@ use smt_api::values::{self, text};
 use smt_base::output::{Exit, Failure, Report, lines, say};
 use smt_base::text::without_0x;
 use smt_client::Simulation;
-use smt_client::send::Request;
 use smt_ledger::objects::{Case, Method, MethodKind, Named, RegistryMethod, Type};
 use smt_types::payment::{MAX_SENT_BYTES, call_memo};
 use smt_types::{Amount, Digest};
-use smt_wallet::send::resumed;
+use smt_wallet::ids::Once;
+use smt_wallet::send::{Terms, resumed};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
@@ -59,20 +59,11 @@ pub(super) fn run(
             usage(format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes"))
         };
         let memo = call_memo(method.id, &arguments).ok_or_else(too_long)?.to_vec();
-        let (idempotency_key, again) = (flags.once.idempotency_key.clone(), flags.once.again);
-        let idempotency_period = std::time::Duration::from_secs(flags.once.idempotency_period);
-        let request = Request {
-            idempotency_key,
-            idempotency_period,
-            again,
-            ..Request::new(object.address, amount, memo)
-        };
-        return call_paying(session, &key()?, method, &request, timeout);
+        let terms = Terms { payee: object.address, amount: Some(amount), memo };
+        return call_paying(session, &key()?, method, (&terms, &flags.once), timeout);
     }
-    if flags.once.idempotency_key.is_some() || (flags.once.again && !flags.own_gas) {
-        return Err(usage(
-            "--idempotency-key needs --pay AMOUNT, and --again needs either that or --own-gas",
-        ));
+    if (method.kind == MethodKind::Getter || flags.simulate) && flags.once.id.is_some() {
+        return Err(usage("this changes nothing, so leave out --id"));
     }
     if method.kind == MethodKind::Getter && flags.simulate {
         return Err(usage(format!(
@@ -87,6 +78,8 @@ pub(super) fn run(
         return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
     }
     let mut signer = key()?;
+    let call =
+        operate::Call { object: object.address, name, method: method.id, arguments: &arguments };
     let is_registry = object.address == session.registry_for(&object.address);
     let pays_itself = is_registry || flags.own_gas;
     let is_sponsored = !pays_itself && session.prices().is_some();
@@ -96,7 +89,7 @@ pub(super) fn run(
     if flags.simulate {
         // A simulation does not check whether the object would pay, so warn if it might not.
         let warning = if is_sponsored { gas::warning(session, &signer, &object)? } else { None };
-        return simulate(session, &signer, (&object, method, &arguments), warning);
+        return simulate(session, &signer, (method, call), warning);
     }
     let effect =
         if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
@@ -105,25 +98,36 @@ pub(super) fn run(
         buy_missing_gas(session, &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
     }
-    if flags.once.again {
-        signer = signer.again();
-    }
     // Tell the user which key signs.
     signer.announce(&method.name);
-    let operation = (object.address, method.id, arguments.as_slice());
+    let request = signer.begin(call, &flags.once)?;
+    say(&format!("id {}", request.id));
     let done = if is_sponsored {
         // Leaving this block drops `_running`, which cancels the note.
         let (_running, ended) = mpsc::channel::<()>();
+        note_delay(flags.timeout, ended);
         // If the object does not pay for the call, `advise` adds the commands that would help.
-        signer
-            .operate_with(operation, timeout, || note_delay(flags.timeout, ended))
-            .map_err(|failure| gas::advise(session, &object.address, failure))?
+        let done = signer.attempt(call, &request, timeout);
+        done.map_err(|failure| gas::advise(session, &object.address, failure))
     } else {
-        signer.operate(operation, timeout)?
+        signer.attempt(call, &request, timeout)
+    };
+    let done = match done {
+        Ok(done) => done,
+        Err(failure) => return Err(operate::failed(request, failure)),
     };
     let answer = values::read(&method.returns, &done.answer, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal.to_string() });
-    Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
+    let human = effect.unwrap_or_else(|| text(&method.returns, &answer));
+    Ok(request.answered(Report::new(human, json)))
+}
+
+/// Returns how the terms of the command's open id would begin.
+pub(super) fn terms_start(flags: &Call) -> String {
+    match flags.pay.filter(|amount| *amount > Amount::ZERO) {
+        None => operate::Call::start(flags.method.as_deref().unwrap_or_default()),
+        amount => Terms::start(amount),
+    }
 }
 
 /// Prints a note unless `ended` is closed soon. An object spends only a limited amount of gas
@@ -144,12 +148,11 @@ fn note_delay(timeout: u32, ended: mpsc::Receiver<()>) {
 fn simulate(
     session: &Session,
     signer: &Signing,
-    (object, method, arguments): (&FoundObject, &Method, &[u8]),
+    (method, call): (&Method, operate::Call<'_>),
     warning: Option<String>,
 ) -> Result<Report, Failure> {
     warning.iter().for_each(|text| say(&format!("warning: {text}")));
-    let Simulation { answer, fuel, gas, price, .. } =
-        signer.simulate((object.address, method.id, arguments))?;
+    let Simulation { answer, fuel, gas, price, .. } = signer.simulate(call)?;
     let answer = answer.map_err(|error| {
         let text = format!("the call would fail: {}", error.message);
         // `foreign` escapes the untrusted text. `refused` marks an error of the program itself.
@@ -167,13 +170,12 @@ fn simulate(
     ))
 }
 
-/// Sends a call with money as a payment, and reports the method's verified answer. The wallet's
-/// journal records the payment, so repeating an interrupted command does not pay twice.
+/// Sends a call with money as a payment, and reports the method's verified answer.
 fn call_paying(
     session: &Session,
     signer: &Signing,
     method: &Method,
-    request: &Request,
+    (terms, once): (&Terms, &Once),
     timeout: Duration,
 ) -> Result<Report, Failure> {
     let network = session.pinned()?;
@@ -182,26 +184,25 @@ fn call_paying(
     } else {
         String::new()
     };
-    signer.announce(&format!("{} and a payment of {}{fee}", method.name, request.amount));
-    let (mut report, answer) = pay(network, &session.remote, &signer.key, request, timeout)
+    let amount = terms.amount.unwrap_or_default();
+    signer.announce(&format!("{} and a payment of {amount}{fee}", method.name));
+    let (mut report, answer) = pay(network, &session.remote, &signer.key, (terms, once), timeout)
         .map_err(|mut failure| {
-            let is_poor = [ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount]
-                .iter()
-                .any(|kind| failure.kind == kind.word());
-            // `reported` is set if the payment has a proven outcome, such as a refusal by the
-            // object. The error is then not about the key's balance.
-            if is_poor && failure.reported.is_none() {
-                let key = session.format_address(&signer.key.public().address());
-                failure.message.push_str(&format!(
-                    "\nsend money to {key}, or sign with another key (--from NAME)"
-                ));
-            }
-            failure
-        })?;
+        // An object that has refused the payment is free to use the same error kind.
+        if failure.kind == ErrorKind::InsufficientFunds.word()
+            && !failure.fields.contains_key("refused")
+        {
+            let key = session.format_address(&signer.key.public().address());
+            failure.message.push_str(&format!(
+                "\nsend money to {key}, or sign with another key (--from NAME)"
+            ));
+        }
+        failure
+    })?;
     let answer = values::read(&method.returns, &answer, session.hrp);
     // Tell the user if an earlier command had already made this payment.
     let is_resumed = report.json.get("resumed") == Some(&json!(true));
-    say(resumed(is_resumed, request.idempotency_key.is_some()).trim_start());
+    say(resumed(is_resumed, once.id.is_some()).trim_start());
     report.human = text(&method.returns, &answer);
     report.json.as_object_mut().and_then(|fields| fields.insert("answer".into(), answer));
     Ok(report)

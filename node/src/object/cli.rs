@@ -9,10 +9,11 @@
 //! - A *sealed* object can never be upgraded or removed.
 //! - A *reply method* handles the reply to a message that an object has sent.
 
-use crate::wallet::cli::{Common, Once, parse_amount};
+use crate::wallet::cli::{Common, parse_amount};
 use clap::{ArgGroup, Args, Subcommand};
 use smt_codegen::{Language, Library};
 use smt_types::{Amount, ShardAddress};
+use smt_wallet::ids::Once;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
@@ -22,7 +23,7 @@ use std::path::PathBuf;
 /// An object is named by its address, or by `table` or `registry` for the built-in ones of a
 /// shard. Any endpoint serves any shard. See "Write a program" in the book.
 ///
-/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished, or may succeed
+/// Exit codes: 0 done; 1 failed for good; 2 wrong command line; 3 unfinished, or may succeed
 /// later: repeat the same command.
 #[derive(Debug, Args)]
 pub struct ObjectCommand {
@@ -407,12 +408,11 @@ pub struct Call {
     /// call, they are returned
     #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
     pub pay: Option<Amount>,
-    /// Whether a call with money continues an earlier one.
+    /// The id of the call, or of its payment.
     #[command(flatten)]
     pub once: Once,
     /// Pay for the call with your key's gas, instead of the object's. Calls of the registry always
-    /// do. An equal call that the object would not pay for has to expire first, unless you add
-    /// --again
+    /// do
     #[arg(long, conflicts_with = "pay")]
     pub own_gas: bool,
     /// Show what the call would answer and cost, without making it

@@ -247,10 +247,7 @@ pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) 
         ),
     };
     let cause = failure.message.split(". ").next().unwrap_or_default();
-    failure.message = format!(
-        "{cause}.\n{remedy}\nTo pay yourself, add --own-gas in two minutes, or --own-gas --again \
-         now if running twice would do no harm."
-    );
+    failure.message = format!("{cause}.\n{remedy}\nTo pay yourself, add --own-gas.");
     // This field has the node's original text, which JSON output would print instead of ours.
     failure.fields.remove("message");
     failure

@@ -1,11 +1,8 @@
 //! Chooses the key that signs for the `object` commands, and submits operations with that key.
 //!
-//! A call must not run twice just because a command was interrupted. So `smt-client` records each
-//! signed call in a journal, where the call stays *open* until its outcome is known. Repeating the
-//! command continues the open call instead of signing a second one. Calls are signed for the
+//! Each call has a [request id](smt_wallet::ids). So its answer is verified, and repeating an
+//! interrupted command continues the call instead of making a second one. Calls are signed for the
 //! network whose genesis the wallet has stored (*pinned*).
-//!
-//! The journal also keeps calls that were turned away. Only an equal call resends one of those.
 //!
 //! On a development network, the default signer is the *key for objects*, an unencrypted key that
 //! the wallet creates for this purpose only.
@@ -15,20 +12,23 @@
 use super::cli::Signer;
 use super::session::{Session, usage};
 use crate::wallet::commands::signing_key;
+use serde_json::json;
+use smt_api::methods::{GetTime, MethodDef as _};
+use smt_api::schema::ShardTime;
 use smt_base::durable;
-use smt_base::output::{Exit, Failure, one_line, say};
-use smt_client::blocking::{Connection, SharedObject, block_on};
-use smt_client::{Error, Key, OpenCall, Outcome, Simulation};
-use smt_ledger::objects::RegistryMethod;
+use smt_base::output::{Exit, Failure, Reported as _, one_line, say};
+use smt_client::blocking::block_on;
+use smt_client::{Connection, Error, Key, Outcome, SharedObject, Simulation};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Digest};
+use smt_types::{Address, Digest, RequestId};
+use smt_wallet::attempt_failure;
+use smt_wallet::ids::{CALL, Once, Request};
 use smt_wallet::keyring::Keyring;
+use smt_wallet::network::Network;
 use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
-use std::fs::File;
-use std::io;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::Once;
 use std::time::Duration;
 
 /// The default time limit for a call.
@@ -37,14 +37,29 @@ pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time limit for all the calls that upload one compiled program.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(180);
 
-/// The wallet's folder for the journal of calls.
-const JOURNAL_DIR: &str = "calls";
+/// How far a shard's time may lag behind ours, in microseconds, before we doubt the endpoint.
+const DOUBTFUL_LAG_US: u64 = 60_000_000;
 
 /// The name of the file that holds the key for objects.
 const KEY_FILE: &str = "objects.key";
 
-/// The name of the file that is locked while the key for objects is being created.
-const LOCK_FILE: &str = "objects.lock";
+/// A call of a mutator.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Call<'a> {
+    pub(super) object: Address,
+    /// The method's name, for the list of open ids.
+    pub(super) name: &'a str,
+    pub(super) method: u32,
+    /// The arguments, as a CBOR array.
+    pub(super) arguments: &'a [u8],
+}
+
+impl Call<'_> {
+    /// Returns how the description of any call of the method `name` begins.
+    pub(super) fn start(name: &str) -> String {
+        format!("{CALL}{name} of ")
+    }
+}
 
 /// A key that signs operations, with the connection that submits them.
 #[derive(Debug)]
@@ -57,12 +72,11 @@ pub(super) struct Signing {
     /// objects.
     pub(super) fallback_passphrase: Option<PassphraseSource>,
     connection: Connection,
-    /// The network's address prefix.
-    hrp: Hrp,
+    network: Network,
     /// How messages to the user refer to the key.
     name: String,
     /// Ensures that `announce` prints only once.
-    announced: Once,
+    announced: std::sync::Once,
 }
 
 impl Signer {
@@ -92,12 +106,7 @@ impl Signing {
     /// can read what, so there this also logs the session in with the key.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
-        let connection = session
-            .remote
-            .connection()
-            .map_err(failure)?
-            .with_journal(&dir.join(JOURNAL_DIR))
-            .into();
+        let connection = session.remote.connection().map_err(failure)?;
         let (hrp, keyring) = (network.hrp(), Keyring::new(&dir, network.genesis()));
         let (key, fallback_passphrase) = (
             signer.key(&keyring)?,
@@ -117,20 +126,15 @@ impl Signing {
             keyring,
             fallback_passphrase,
             connection,
-            hrp,
+            network: network.clone(),
             name,
-            announced: Once::new(),
+            announced: std::sync::Once::new(),
         })
     }
 
     /// Makes the key pay for its calls with its own gas, instead of the object's.
     pub(super) fn with_own_gas(self) -> Signing {
         Signing { connection: self.connection.with_own_gas(), ..self }
-    }
-
-    /// Makes the key sign a new call even if an equal one was turned away and may still run.
-    pub(super) fn again(self) -> Signing {
-        Signing { connection: self.connection.as_async().signing_again().into(), ..self }
     }
 
     /// Tells the user, once per command, which key signs. The key for objects needs no passphrase,
@@ -140,150 +144,117 @@ impl Signing {
             .call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
     }
 
-    /// Calls a mutator, given by its id and its CBOR arguments, and waits for the outcome. If an
-    /// earlier command left an identical call open, this continues that call instead. The key's
-    /// other open calls to the object are awaited first. `timeout` applies to each call.
-    pub(super) fn operate(
-        &self,
-        call: (Address, u32, &[u8]),
-        timeout: Duration,
-    ) -> Result<Outcome, Failure> {
-        self.operate_with(call, timeout, || ())
+    /// Makes a call as one step of a command, and waits for its verified outcome.
+    pub(super) fn operate(&self, call: Call<'_>) -> Result<Outcome, Failure> {
+        let request = self.begin(call, &Once::default())?;
+        match self.attempt(call, &request, CALL_TIMEOUT) {
+            Ok(outcome) => request.note().map(|()| outcome),
+            Err(failure) => Err(closed(failed(request, failure))),
+        }
     }
 
-    /// Works like `operate`, and runs `on_new_call` just before it signs a new call.
-    pub(super) fn operate_with(
-        &self,
-        (object, method, arguments): (Address, u32, &[u8]),
-        timeout: Duration,
-        on_new_call: impl FnOnce(),
-    ) -> Result<Outcome, Failure> {
-        let connection = self.connection.with_timeout(timeout);
-        let mut earlier = self.open_calls(&object)?;
-        let equal =
-            earlier.iter().position(|call| call.method == method && call.arguments == arguments);
-        let equal = equal.map(|place| earlier.remove(place));
-        self.await_earlier(&earlier, timeout)?;
-        let outcome = if let Some(call) = equal {
-            say("This goes on with the same call of an earlier command, whose outcome was not \
-                 known.");
-            connection.finish_call(&call)
-        } else {
-            on_new_call();
-            let object = smt_client::Address::new(self.hrp, object);
-            SharedObject::new(&connection, object, Some(&self.signer())).operate(method, arguments)
+    /// Chooses a call's id.
+    pub(super) fn begin(&self, call: Call<'_>, once: &Once) -> Result<Request, Failure> {
+        let (object, arguments) = (self.address(call.object), blake3::hash(call.arguments));
+        let terms = format!("{}{object}, arguments {arguments:.32}", Call::start(call.name));
+        Request::begin(&self.network, &self.key.public().address(), terms, once, || {
+            self.new_id(object)
+        })
+    }
+
+    /// Makes an id that is dated by the object's shard, because a call expires five minutes after
+    /// its id's time. If this machine's clock is ahead, the endpoints' time is used instead.
+    /// That has no proof, so a time that is far behind ours needs a second endpoint's word.
+    fn new_id(&self, object: smt_client::Address) -> RequestId {
+        let (id, query) =
+            (block_on(self.connection.new_id(object)), json!({ "object": object.to_string() }));
+        let [_, _, _, _, _, _, random @ ..] = id.0;
+        let ask = || {
+            let reply = block_on(self.connection.call_each::<ShardTime>(GetTime::NAME, &query));
+            reply.ok().map(|shard| shard.time_us.0)
         };
-        outcome.map_err(|error| self.explain(error))
+        let mut shard_us = ask();
+        if shard_us.is_some_and(|time_us| time_us.saturating_add(DOUBTFUL_LAG_US) < id.time_us()) {
+            self.connection.leave_endpoint();
+            shard_us = shard_us.max(ask());
+        }
+        shard_us.map_or(id, |time_us| id.min(RequestId::new(time_us, random)))
+    }
+
+    /// Makes a call under the request's id, and waits for its verified outcome. Pass a failure on
+    /// to [`failed`].
+    pub(super) fn attempt(
+        &self,
+        call: Call<'_>,
+        request: &Request,
+        timeout: Duration,
+    ) -> Result<Outcome, Failure> {
+        let object = self.object(call.object, timeout).with_id(request.id);
+        block_on(object.operate(call.method, call.arguments)).map_err(|mut error| {
+            let wait_ms = error.details.get("retry_after_ms").and_then(|ms| ms.parse::<u64>().ok());
+            // A program's refusal without a verdict is only the result of the node's trial run.
+            if error.refused && !error.is_final {
+                error.message =
+                    format!("the node says that the call would fail: {}", error.message);
+            }
+            let is_refused = error.refused;
+            let mut failure = attempt_failure(error).with("refused", is_refused);
+            failure.fields.extend(wait_ms.map(|wait| ("retry_after_ms".to_owned(), wait.into())));
+            failure
+        })
     }
 
     /// Asks the node what a call by this key would answer and cost. The answer is not verified.
-    pub(super) fn simulate(
-        &self,
-        (object, method, arguments): (Address, u32, &[u8]),
-    ) -> Result<Simulation<Vec<u8>>, Failure> {
-        let (connection, object) = (
-            self.connection.with_timeout(CALL_TIMEOUT),
-            smt_client::Address::new(self.hrp, object),
-        );
-        let object =
-            smt_client::SharedObject::new(connection.as_async(), object, Some(&self.signer()));
-        block_on(object.simulate_cbor(method, arguments)).map_err(failure)
+    pub(super) fn simulate(&self, call: Call<'_>) -> Result<Simulation<Vec<u8>>, Failure> {
+        let object = self.object(call.object, CALL_TIMEOUT);
+        block_on(object.simulate_cbor(call.method, call.arguments)).map_err(failure)
     }
 
     /// Uploads the compiled program `module` to a registry, unless it is published already. Returns
-    /// the program's hash.
+    /// the program's hash. The upload needs no ids, because repeating any of its steps is harmless.
     pub(super) fn publish(&self, registry: &Address, module: &[u8]) -> Result<Digest, Failure> {
-        // No command comes back for the steps of an earlier upload, so close them here. The next
-        // statement reports any that remain open.
-        let steps = [RegistryMethod::Upload as u32, RegistryMethod::Publish as u32];
-        for call in self.open_calls(registry)?.iter().filter(|call| steps.contains(&call.method)) {
-            drop(self.connection.with_timeout(CALL_TIMEOUT).finish_call(call));
+        let (connection, registry) =
+            (self.connection.with_timeout(UPLOAD_TIMEOUT), self.address(*registry));
+        let signer = Key::from(self.key.clone());
+        block_on(connection.publish_at(Some(registry), module, &signer)).map_err(failure)
+    }
+
+    fn object(&self, object: Address, timeout: Duration) -> SharedObject {
+        let signer = Key::from(self.key.clone());
+        SharedObject::new(
+            &self.connection.with_timeout(timeout),
+            self.address(object),
+            Some(&signer),
+        )
+    }
+
+    fn address(&self, address: Address) -> smt_client::Address {
+        smt_client::Address::new(self.network.hrp(), address)
+    }
+}
+
+/// Ends a command whose call has failed, as [`Request::failed`] does. A call cannot be cancelled,
+/// so the advice is to let it expire.
+pub(super) fn failed(request: Request, failure: Failure) -> Failure {
+    let advice = match request.path() {
+        _ if failure.kind != "too_old" => {
+            "It runs at most once, and expires five minutes after its id was made".to_owned()
         }
-        self.await_earlier(&self.open_calls(registry)?, CALL_TIMEOUT)?;
-        let (connection, registry) = (
-            self.connection.with_timeout(UPLOAD_TIMEOUT),
-            smt_client::Address::new(self.hrp, *registry),
-        );
-        let published =
-            block_on(connection.as_async().publish_at(Some(registry), module, &self.signer()));
-        published.map_err(|error| self.explain(error))
-    }
-
-    fn signer(&self) -> Key {
-        self.key.clone().into()
-    }
-
-    /// Returns this key's calls to `object` that earlier commands have left without an outcome.
-    fn open_calls(&self, object: &Address) -> Result<Vec<OpenCall>, Failure> {
-        let mut calls = self.connection.open_calls().map_err(failure)?;
-        calls.retain(|call| {
-            call.object.raw() == *object && call.caller.raw() == self.key.public().address()
-        });
-        Ok(calls)
-    }
-
-    /// Waits for the outcomes of earlier open calls and prints them, so that none of these calls
-    /// runs after a new call. Fails only if a call has no outcome yet.
-    ///
-    /// A call that may have succeeded stays open, because the user was told to repeat its command.
-    fn await_earlier(&self, calls: &[OpenCall], timeout: Duration) -> Result<(), Failure> {
-        for call in calls {
-            let earlier =
-                format!("This key's earlier call of method {} of {}", call.method, call.object);
-            say(&format!("{earlier} is open. Waiting up to {} s for it first.", timeout.as_secs()));
-            match self.connection.with_timeout(timeout).await_call(call) {
-                Ok(None) => say(&format!(
-                    "{earlier} may have run, but the nodes have forgotten its outcome. Repeat its \
-                     command once to close the call; it will not run again."
-                )),
-                Ok(Some(done)) => say(&format!(
-                    "{earlier} has run as operation {}. Repeat its command once to get the answer \
-                     and close the call; it will not run again.",
-                    done.ordinal
-                )),
-                Err(error) if self.is_open(&error) => {
-                    let text = format!(
-                        "{earlier} has no outcome yet, so the new call was not sent. Repeat the \
-                         command when the node answers: it finishes the earlier call first. That \
-                         call has met this: {}",
-                        one_line(&error.message)
-                    );
-                    return Err(Failure::text(Exit::Unfinished, "unfinished", text));
-                }
-                Err(error) => say(&one_line(&format!("{earlier} has ended: {error}"))),
-            }
+        Some(path) => {
+            format!("If no node remembers it, look at the object. Then delete {}", path.display())
         }
-        Ok(())
-    }
-
-    /// Returns whether the call that failed with `error` is still in the journal, so that repeating
-    /// the command would continue it. An unknown outcome alone does not imply that, because a call
-    /// is also removed from the journal once the nodes have forgotten its outcome.
-    fn is_open(&self, error: &Error) -> bool {
-        let has_it = |calls: Vec<OpenCall>| {
-            calls.iter().any(|call| Some(&call.id) == error.details.get("id"))
-        };
-        error.is(&["outcome_unknown"]) && self.connection.open_calls().map_or(true, has_it)
-    }
-
-    /// Converts a call's error into a failure. If the outcome is unknown, adds advice on whether it
-    /// is safe to repeat the command.
-    fn explain(&self, error: Error) -> Failure {
-        if !error.is(&["outcome_unknown"]) {
-            return failure(error);
+        None => {
+            "If no node remembers it, look at the object to learn whether it has run".to_owned()
         }
-        let (exit, advice) = if self.is_open(&error) {
-            (Exit::Unfinished, "the call may still run; repeat the command to continue it")
-        } else {
-            (
-                Exit::Failed,
-                "the call may have run, and the same command would sign a new one: look at the \
-                 object first",
-            )
-        };
-        let text = format!("{}\n{advice}", one_line(&error.message));
-        Failure::text(exit, &error.kind, text).with("id", error.details.get("id").cloned())
-    }
+    };
+    request.failed(failure, &advice)
+}
+
+/// Closes the id of a step that has failed for good, without waiting for the command's output. The
+/// command may go on, and an open id would give its next equal step the same failure.
+pub(super) fn closed(mut failure: Failure) -> Failure {
+    drop(failure.reported.take().map(|request| request.note()));
+    failure
 }
 
 /// Converts a client error into a failure, whose exit code tells whether repeating the command can
@@ -293,44 +264,28 @@ fn failure(error: Error) -> Failure {
     if error.is(&["invalid_value"]) {
         return usage(error.message);
     }
-    // `retry_after_ms` means that the object has reached its limit of gas per second for this
-    // caller. The library has given up at its timeout, but the allowance refills over time, so the
-    // command counts as unfinished rather than failed.
-    let wait_ms = error
-        .details
-        .get("retry_after_ms")
-        .and_then(|text| text.parse::<u64>().ok())
-        .filter(|_| !error.refused);
-    let exit = if error.retryable || wait_ms.is_some() { Exit::Unfinished } else { Exit::Failed };
-    let mut failure =
-        Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused);
-    failure.fields.extend(wait_ms.map(|wait| ("retry_after_ms".to_owned(), wait.into())));
-    for name in ["id", "expires_us"] {
-        let value = error.details.get(name);
-        failure.fields.extend(value.map(|value| (name.to_owned(), value.as_str().into())));
-    }
-    failure
+    // The object's rate of gas refills over time, so `retry_after_ms` is worth a retry too.
+    let is_temporary = error.retryable
+        || error.is(&["outcome_unknown"])
+        || (!error.refused && error.details.contains_key("retry_after_ms"));
+    let exit = if is_temporary { Exit::Unfinished } else { Exit::Failed };
+    Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused)
 }
 
 /// Loads the wallet's key for objects. The first command that signs or logs in creates it.
 fn key_for_objects(dir: &Path) -> Result<SecretKey, Failure> {
     let path = dir.join(KEY_FILE);
-    // Take a lock, because two commands may try to create the key at once.
-    let _lock = locked(&dir.join(LOCK_FILE)).map_err(|error| Failure::file(dir, &error))?;
     if !path.exists() {
-        let seed = Seed::generate()?;
-        durable::create(&path, hex::encode(seed.as_bytes()).as_bytes())
-            .map_err(|error| Failure::file(&path, &error))?;
-        say(&format!(
-            "A new key signs your operations: {}. Its holder owns the objects that you create.",
-            path.display()
-        ));
+        let seed = hex::encode(Seed::generate()?.as_bytes());
+        match durable::make_dir(dir).and_then(|()| durable::create(&path, seed.as_bytes())) {
+            Ok(()) => say(&format!(
+                "A new key signs your operations: {}. Its holder owns the objects that you create.",
+                path.display()
+            )),
+            // Another command has created the key at the same time.
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(Failure::file(&path, &error)),
+        }
     }
     Ok(SecretKey::from_seed(*read_seed(&path)?.as_bytes()))
-}
-
-/// Opens or creates a file, and waits for its lock. Closing the file releases the lock.
-fn locked(path: &Path) -> io::Result<File> {
-    let file = File::options().read(true).write(true).create(true).truncate(false).open(path)?;
-    file.lock().map(|()| file)
 }

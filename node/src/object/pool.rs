@@ -8,7 +8,7 @@
 //! Each step first checks what is missing, so repeating an interrupted command continues the work.
 
 use super::cli::Signer;
-use super::operate::{CALL_TIMEOUT, Signing};
+use super::operate::{Call, Signing};
 use super::publish::{publication_needs, upload};
 use super::purchase::{Supplies, buy_missing, buy_missing_gas};
 use super::registry::{bytes, call, encode};
@@ -164,8 +164,13 @@ fn store_key(
         if number == stored || number.is_multiple_of(20) {
             say(&format!("The pool has {number} of the {count} parts of its proving key."));
         }
-        signer
-            .operate((*pool, ADD_KEY_PART, &encode(&(bytes(part), bytes(rest)))?), CALL_TIMEOUT)?;
+        let arguments = &encode(&(bytes(part), bytes(rest)))?;
+        signer.operate(Call {
+            object: *pool,
+            name: "add_key_part",
+            method: ADD_KEY_PART,
+            arguments,
+        })?;
     }
     Ok(())
 }

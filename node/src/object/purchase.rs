@@ -6,19 +6,18 @@
 //!
 //! Repeating an interrupted command never buys anything twice:
 //!
-//! - Payments go through the wallet's journal, so a repeated command continues them.
+//! - Payments have [request ids](smt_wallet::ids), so a repeated command continues them.
 //! - When a command needs storage and gas for an object, it buys them for the signer's key and
 //!   moves them to the object afterwards. A repeated command sees that the key already has them.
 //! - The memo of a payment for storage states the quota's target size. If the quota already has
 //!   that size, the registry refunds the payment.
 
-use super::operate::{CALL_TIMEOUT, Signing};
+use super::operate::{CALL_TIMEOUT, Signing, closed};
 use super::registry::{bytes, call, confirm};
 use super::session::{Session, usage};
 use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
 use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Reported, say};
-use smt_client::send::Request;
 use smt_ledger::objects::{
     MAX_MEMO_UNITS, RegistryMethod, funding_memo, gas_memo, price_of, program_cost, units_for,
 };
@@ -27,7 +26,8 @@ use smt_types::crypto::SecretKey;
 use smt_types::gas::{CALL_GAS, LEAST_GAS};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount};
-use smt_wallet::IntoFailure;
+use smt_wallet::ids::{Once, open_ids};
+use smt_wallet::send::Terms;
 
 /// The gas that a key needs for the calls of one command, not counting an upload. A call is
 /// accepted only if the key has at least `CALL_GAS` left, so that amount is included as a reserve
@@ -106,7 +106,7 @@ pub(super) fn buy_missing(
             purchase.add_gas(session, session.price_of_gas(missing.saturating_add(CALL_GAS))?)?;
         }
     }
-    // `note` marks the payment for gas as done in the journal.
+    // `note` closes the id of the payment for gas.
     purchase.make(session, signer, (question, yes))?.map_or(Ok(()), |payment| payment.note())?;
     // Check the key's gas again. The purchase may not have paid anything new, if it merely
     // continued an equal payment of an interrupted command. The gas from that payment may have been
@@ -188,7 +188,7 @@ impl Purchase {
     /// it has enough money, and otherwise the key from `fallback_payer`.
     ///
     /// Returns a handle to the payment for gas, if there is such a payment. The caller must call
-    /// `note` on the handle to mark the payment as done in the journal. Until then, an identical
+    /// `note` on the handle to close the payment's id. Until then, an identical
     /// purchase continues that payment instead of paying again.
     pub(super) fn make(
         &self,
@@ -212,15 +212,17 @@ impl Purchase {
         // This is the network according to the genesis that the wallet has stored.
         let network = session.pinned()?;
         // When checking whether a key can afford the purchase, leave out payments that an
-        // interrupted command has already signed. Those payments are continued, and their money may
+        // interrupted command may have signed. Those payments are continued, and their money may
         // have left the account already.
+        let terms = |(amount, memo): &(Amount, String)| Terms {
+            payee,
+            amount: Some(*amount),
+            memo: memo.clone().into_bytes(),
+        };
         let can_pay = |payer: &Address| {
-            let open = network.journal(*payer).open_entries().map_err(IntoFailure::into_failure)?;
-            let is_new = |(amount, memo): &&(Amount, String)| {
-                let mut signed = open.iter().map(|entry| &entry.signed.payment);
-                !signed.any(|old| {
-                    (old.payee, old.amount, &old.memo[..]) == (payee, *amount, memo.as_bytes())
-                })
+            let open = open_ids(network, payer)?;
+            let is_new = |payment: &&(Amount, String)| {
+                open.iter().all(|(_, open)| *open != terms(payment).describe(network))
             };
             let due = with_fees(session, storage.iter().chain(&gas).filter(is_new));
             Ok(balance_of(&session.remote, &session.format_address(payer))? >= due)
@@ -230,20 +232,15 @@ impl Purchase {
         if !is_covered && fallback.is_none() {
             return Err(self.insufficient_funds(session, signer, total));
         }
-        let buy = |(amount, memo): (Amount, String)| {
-            let request = Request::new(payee, amount, memo.into_bytes());
-            match pay(
-                network,
-                &session.remote,
-                fallback.as_ref().unwrap_or(&signer.key),
-                &request,
-                CALL_TIMEOUT,
-            ) {
+        let key = fallback.as_ref().unwrap_or(&signer.key);
+        let buy = |payment: (Amount, String)| {
+            let request = (&terms(&payment), &Once::default());
+            match pay(network, &session.remote, key, request, CALL_TIMEOUT) {
                 Ok((paid, _)) => Ok(paid.reported),
                 // Somebody else has bought the units meanwhile, so the registry returns the
                 // deposit. This counts as success.
                 Err(mut refused) if refused.kind == "already_funded" => Ok(refused.reported.take()),
-                Err(failure) => Err(failure),
+                Err(failure) => Err(closed(failure)),
             }
         };
         if let Some((payment, (_, target))) = storage.zip(self.storage) {

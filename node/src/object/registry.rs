@@ -1,7 +1,7 @@
 //! Helpers for calling a shard's registry, and for asking the user before a call that cannot be
 //! undone. The registry is the built-in object that manages programs, objects, storage and gas.
 
-use super::operate::{CALL_TIMEOUT, Signing};
+use super::operate::{Call, Signing};
 use super::session::{FoundObject, Session, usage};
 use smt_base::output::{Exit, Failure, ask};
 use smt_ledger::objects::RegistryMethod;
@@ -42,7 +42,8 @@ pub(super) fn call_at(
     arguments: &impl serde::Serialize,
 ) -> Result<Vec<u8>, Failure> {
     signer.announce(CALLS);
-    Ok(signer.operate((registry, method as u32, &encode(arguments)?), CALL_TIMEOUT)?.answer)
+    let (name, arguments) = (&format!("{method:?}"), &encode(arguments)?);
+    Ok(signer.operate(Call { object: registry, name, method: method as u32, arguments })?.answer)
 }
 
 /// Encodes a method's arguments, usually given as a tuple, as CBOR.

@@ -6,7 +6,7 @@
 //! the message's number.
 
 use super::cli::Retry;
-use super::operate::{CALL_TIMEOUT, Signing};
+use super::operate::{Call, Signing};
 use super::registry::encode;
 use super::session::{FoundObject, Session};
 use serde_json::json;
@@ -41,7 +41,13 @@ pub(super) fn retry(session: &Session, signer: &Signing, flags: &Retry) -> Resul
     let (mut text, mut retried, mut first_failure) = (Vec::new(), Vec::new(), None);
     for number in numbers {
         signer.announce("the retry of failed replies");
-        match signer.operate((object.address, RETRY, &encode(&(number,))?), CALL_TIMEOUT) {
+        let arguments = &encode(&(number,))?;
+        match signer.operate(Call {
+            object: object.address,
+            name: "retry",
+            method: RETRY,
+            arguments,
+        }) {
             Ok(done) => {
                 text.push(format!(
                     "the reply to message {number} has run as operation {}",

@@ -157,7 +157,7 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
     if object.is_some_and(|object| object.info.sealed || object.info.program.is_none()) {
         say("This object is sealed or built in: nobody will ever get money back from it.");
     }
-    // `reported` marks the payment for gas as done in the journal once the report is printed. Until
+    // `reported` closes the id of the payment for gas once the report is printed. Until
     // then, repeating the command does not pay again.
     let reported = purchase.make(session, signer, (None, flags.yes))?;
     Ok(Report { reported, ..show(session, &holder)? })

@@ -17,13 +17,13 @@ macro_rules! files {
 const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// The files of the Python client library.
-const PYTHON: [(&str, &str); 40] = files!("../../../sdk/python/smt_client/", "smt_client/":
-    "__init__.py" "background.py" "blocking.py" "calls.py" "channel.py" "codec.py" "committee.py"
-    "connection.py" "download.py" "endpoints.py" "error.py" "evidence.py" "form.py" "history.py"
-    "history_receipt.py" "journal.py" "key.py" "locks.py" "network.py" "object.py" "operation.py"
-    "patch.py" "payment.py" "poseidon.py" "proofs.py" "py.typed" "registry.py" "reply.py"
-    "requirements.txt" "search.py" "sender.py" "stream.py" "wallet.py" "delivery.py" "gas.py"
-    "login.py" "page.py" "presence.py" "turned_away.py" "watchdog.py"
+const PYTHON: [(&str, &str); 39] = files!("../../../sdk/python/smt_client/", "smt_client/":
+    "__init__.py" "babyjub.py" "background.py" "blocking.py" "calls.py" "channel.py" "clock.py"
+    "codec.py" "committee.py" "connection.py" "download.py" "endpoints.py" "error.py" "evidence.py"
+    "form.py" "gas.py" "history.py" "history_receipt.py" "key.py" "login.py" "network.py"
+    "object.py" "operation.py" "page.py" "patch.py" "payment.py" "poseidon.py" "presence.py"
+    "proofs.py" "py.typed" "registry.py" "reply.py" "request.py" "requirements.txt" "sender.py"
+    "stream.py" "verdict.py" "wallet.py" "watchdog.py"
 );
 /// The files of the TypeScript client library.
 const TYPESCRIPT: [(&str, &str); 5] = [

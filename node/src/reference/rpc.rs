@@ -468,7 +468,7 @@ fn realistic(key: &str, value: Value) -> Value {
         }
         ("payer_key", Value::String(_)) => hex::encode(payment.payment.payer.as_bytes()).into(),
         ("memo", Value::String(_)) => hex::encode(example::MEMO).into(),
-        ("seq" | "next_seq" | "nonce", Value::String(_)) => "0".into(),
+        ("seq" | "next_seq", Value::String(_)) => "0".into(),
         ("epoch" | "credited_epoch", Value::String(_)) => "5".into(),
         ("stage", Value::String(_)) => "final".into(),
         ("wait", Value::String(_)) => "final".into(),

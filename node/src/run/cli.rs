@@ -98,6 +98,10 @@ pub struct RunCommand {
     /// 0 sets no limit [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
     retain_bytes: Option<u64>,
+    /// Remember N request ids, which take about 70 bytes each. Older ids are refused as too old
+    /// [default: 100000000]
+    #[arg(long, value_name = "N")]
+    retain_ids: Option<u64>,
     /// Keep the shard's whole history in this directory, as files that anybody can copy and verify.
     /// The node deletes an epoch from its store only after archiving it, and fetches the epochs
     /// that it has missed.
@@ -167,6 +171,7 @@ impl RunCommand {
             ("--listen", "listen", self.listen.clone().map(Value::from)),
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
             ("--retain-bytes", "retain_bytes", self.retain_bytes.map(Value::from)),
+            ("--retain-ids", "retain_ids", self.retain_ids.map(Value::from)),
             ("--archive", "archive", path(&self.archive)),
             ("--archive-url", "archive_urls", texts(&self.archive_urls)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),

@@ -54,6 +54,9 @@ pub struct RunSettings {
     pub retain_epochs: u64,
     /// Keep about this many bytes of history, but at least 64 epochs; 0 sets no limit.
     pub retain_bytes: u64,
+    /// Remember this many request ids, which take about 70 bytes each on disk. Older ids are
+    /// refused as `too_old`, but never one from the last minute.
+    pub retain_ids: u64,
     /// The directory of the node's archive. The node seals every epoch into it, and answers queries
     /// about old ones from it.
     pub archive: Option<PathBuf>,
@@ -108,6 +111,7 @@ impl Default for RunSettings {
             listen: None,
             retain_epochs: 0,
             retain_bytes: 0,
+            retain_ids: smt_consensus::Params::default().retain_ids,
             archive: None,
             archive_urls: Vec::new(),
             account_histories: true,

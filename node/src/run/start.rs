@@ -104,6 +104,7 @@ pub async fn start(
         genesis_hash,
         params: Params {
             account_histories: settings.account_histories,
+            retain_ids: settings.retain_ids,
             ..params(view.genesis.epoch_ms)
         },
         listen: addresses.listen.clone(),

@@ -25,7 +25,7 @@ use std::path::PathBuf;
 /// The flags that choose the wallet and the network.
 #[derive(Clone, Debug, Args)]
 pub struct Choice {
-    /// Directory for keys, networks and signed payments [default: $XDG_DATA_HOME/smt/wallet]
+    /// Directory for keys, networks, open ids and receipts [default: $XDG_DATA_HOME/smt/wallet]
     #[arg(long, global = true, value_name = "DIR", env = "SMT_WALLET_DIR")]
     pub wallet_dir: Option<PathBuf>,
     /// Name of the network; `local` is the development network on this machine [default: see
@@ -102,7 +102,7 @@ impl Choice {
 /// Returns `given` if it is set, and otherwise the default wallet directory, which is inside the
 /// user's data directory.
 pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
-    given.or_else(smt_client::journal::folder::default_folder).ok_or_else(|| {
+    given.or_else(smt_wallet::default_dir).ok_or_else(|| {
         Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir")
     })
 }

@@ -2,16 +2,15 @@
 //! `commands` implements them.
 //!
 //! clap turns the doc comments of subcommands and flags into the help text, so those comments
-//! address the user. In the help, a *network of value* is a network whose money is real, and two
-//! payments are *equal* if they have the same payee, amount and memo.
+//! address the user. In the help, a *network of value* is a network whose money is real.
 
 pub mod private;
 
 use super::choice::Choice;
-use clap::{Args, Subcommand, ValueEnum};
-use smt_client::EndpointUrl;
-use smt_client::send::Progress;
+use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use smt_client::{EndpointUrl, Stage};
 use smt_types::{Amount, Digest, NetworkKind, ShardAddress};
+use smt_wallet::ids::Once;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::phrase::ACCOUNT_MAX;
 use smt_wallet::secret::PassphraseSource;
@@ -22,8 +21,8 @@ use std::path::PathBuf;
 /// On a development network, dev0 to dev9 name keys that need no passphrase. `smt-node dev` funds
 /// them.
 ///
-/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished: repeat the same
-/// command to continue.
+/// Exit codes: 0 done; 1 failed for good; 2 wrong command line; 3 unfinished, so a payment may
+/// still happen: repeat the same command, or cancel its id.
 #[derive(Debug, Args)]
 pub struct WalletCommand {
     /// The wallet, the node and the form of the output.
@@ -69,6 +68,13 @@ pub enum Action {
     /// Send a payment. A payment to a private address comes from your private balance. After a
     /// crash or a timeout, repeat the same command to continue the same payment
     Send(Send),
+    /// Print a new id for --id. Works offline
+    NewId,
+    /// Make sure that an id never pays, or learn that it has paid. Costs a fee
+    Cancel(End),
+    /// Make sure that an id which is too old to cancel never pays again. Costs a fee. Only the
+    /// archive shows whether it has paid before
+    Revoke(End),
     /// Move public money into your private balance. Everybody sees the payer and the amount
     Shield(private::Shield),
     /// Pay a public address from your private balance. Everybody sees the payee, the amount and the
@@ -80,18 +86,13 @@ pub enum Action {
     /// Show or create the shielded pool that holds the private balances
     #[command(subcommand)]
     Pool(private::Pool),
-    /// List an account's open payments, which this wallet has signed but whose outcome it has not
-    /// shown yet
+    /// List the ids of an account's commands that have not printed an answer
     Open(Open),
-    /// Send an account's open payments again, and show the outcome of each. Needs no key. Repeating
-    /// it is safe
-    Finish(Finish),
     /// List an account's payments, newest first
     History(History),
     /// Fetch the receipt of a payment, of an object's reply or of an operation, and verify it
     Receipt(FetchReceipt),
-    /// Sign a payment offline, to submit it later. `wallet send` submits it before any later
-    /// payment
+    /// Sign a payment offline, or the cancellation of one, to submit it later
     Sign(Sign),
     /// Submit a signed payment. Needs no key. Repeating it is safe
     Submit(Submit),
@@ -291,28 +292,6 @@ pub struct Until {
     pub timeout: Option<u32>,
 }
 
-/// Whether a command continues an earlier payment.
-#[derive(Debug, Args)]
-#[group(skip)]
-pub struct Once {
-    /// Your own name for this payment, such as an order number. Repeating a command with the same
-    /// key never pays twice
-    #[arg(long, value_name = "TEXT", conflicts_with = "again")]
-    pub idempotency_key: Option<String>,
-    /// How far back to search for a public payment that another device has made with the same
-    /// idempotency key. 0 turns the search off
-    #[arg(
-        long,
-        value_name = "SECONDS",
-        default_value_t = smt_client::send::IDEMPOTENCY_PERIOD.as_secs(),
-        requires = "idempotency_key"
-    )]
-    pub idempotency_period: u64,
-    /// Pay again, even if the outcome of an earlier equal payment is unknown
-    #[arg(long)]
-    pub again: bool,
-}
-
 /// Flags of `wallet send`.
 #[derive(Debug, Args)]
 pub struct Send {
@@ -325,13 +304,9 @@ pub struct Send {
     /// When to stop waiting.
     #[command(flatten)]
     pub until: Until,
-    /// Whether the command continues an earlier payment.
+    /// The payment's id.
     #[command(flatten)]
     pub once: Once,
-    /// Use this sequence number instead of the next one. It must be unused, and no equal payment
-    /// may have an unknown outcome
-    #[arg(long, value_name = "N")]
-    pub seq: Option<u64>,
     /// Fail if the node belongs to another network
     #[arg(long, value_name = "N")]
     pub network_id: Option<u32>,
@@ -351,12 +326,15 @@ pub struct Open {
     pub passphrase: PassphraseSource,
 }
 
-/// Flags of `wallet finish`.
+/// Flags of `wallet cancel` and `wallet revoke`.
 #[derive(Debug, Args)]
-pub struct Finish {
-    /// Name of a key, or an address [default: the wallet's only key]
-    #[arg(value_name = "ACCOUNT")]
-    pub account: Option<String>,
+pub struct End {
+    /// The id that the payment's command has printed or was given
+    #[arg(value_name = "UUID")]
+    pub id: String,
+    /// The key that signs.
+    #[command(flatten)]
+    pub payer: Payer,
     /// Longest time to wait, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub timeout: u32,
@@ -379,8 +357,8 @@ pub struct History {
 /// Flags of `wallet receipt`.
 #[derive(Debug, Args)]
 pub struct FetchReceipt {
-    /// The id of the payment or operation, 64 hex digits
-    #[arg(value_parser = parse_digest)]
+    /// The hash of the payment or operation, 64 hex digits
+    #[arg(value_name = "HASH", value_parser = parse_digest)]
     pub id: Digest,
     /// For an object's payment or an operation: fetch the receipt from the history of this payee,
     /// payer or object
@@ -394,24 +372,45 @@ pub struct FetchReceipt {
     pub out: Option<PathBuf>,
 }
 
+/// The flags of `wallet sign` that end an id instead of paying.
+const ENDS: [&str; 2] = ["cancel", "revoke"];
+
 /// Flags of `wallet sign`.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("body").args(["to", "cancel", "revoke"]).required(true)))]
 pub struct Sign {
     /// The key that signs.
     #[command(flatten)]
     pub payer: Payer,
-    /// The payment.
-    #[command(flatten)]
-    pub what: What,
+    /// The payee's address, or the name of one of your keys
+    #[arg(long, value_name = "NAME|ADDRESS", requires = "amount")]
+    pub to: Option<String>,
+    /// Amount in base units. The network's fee is paid on top
+    #[arg(long, value_name = "UNITS", value_parser = parse_amount, conflicts_with_all = ENDS)]
+    pub amount: Option<Amount>,
+    /// Note to the payee, at most 64 bytes
+    #[arg(long, value_name = "TEXT", conflicts_with_all = ENDS)]
+    pub memo: Option<String>,
+    /// The payment's id. Give the same id whenever you sign the same payment again [default: a new
+    /// one, dated by this machine's clock]
+    #[arg(long, value_name = "UUID", conflicts_with_all = ENDS)]
+    pub id: Option<String>,
+    /// Sign without an id. Such a payment cannot be cancelled, and signing it at another seq can
+    /// pay twice
+    #[arg(long, conflicts_with = "id", conflicts_with_all = ENDS)]
+    pub no_id: bool,
+    /// Sign the cancellation of this id instead of a payment
+    #[arg(long, value_name = "UUID")]
+    pub cancel: Option<String>,
+    /// Sign the revocation of this id instead of a payment
+    #[arg(long, value_name = "UUID")]
+    pub revoke: Option<String>,
     /// Number of the network that the payment is for [default: that of the chosen network]
     #[arg(long, value_name = "N")]
     pub network_id: Option<u32>,
     /// The account's next sequence number, which `wallet balance` shows as next seq
     #[arg(long, value_name = "N")]
     pub seq: u64,
-    /// Sign again, even if the outcome of an earlier equal payment is unknown
-    #[arg(long)]
-    pub again: bool,
     /// Write the signed payment to this file instead of standard output. An existing file is not
     /// overwritten
     #[arg(long, value_name = "FILE")]
@@ -496,10 +495,6 @@ pub struct VerifyReceipt {
 /// Stages to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Wait {
-    /// A replica has received the payment
-    Received,
-    /// A quorum has voted for the payment
-    Certified,
     /// Paid, irrevocably. An object can still refuse the money and return it
     Final,
     /// The payment is part of its shard's epoch cut
@@ -510,17 +505,15 @@ pub enum Wait {
     Proven,
 }
 
-impl From<Wait> for Progress {
+impl From<Wait> for Stage {
     /// Converts the value of `--wait` to the stage that the client library should wait for.
-    fn from(wait: Wait) -> Progress {
+    fn from(wait: Wait) -> Stage {
         match wait {
-            Wait::Received => Progress::Received,
-            Wait::Certified => Progress::Certified,
-            Wait::Final => Progress::Final,
+            Wait::Final => Stage::Final,
             // Making a proof takes longer than a node keeps a request open. So for `Proven` the
             // library waits only for the cut, and the command then polls for the proof.
-            Wait::Snapshotted | Wait::Proven => Progress::Snapshotted,
-            Wait::Credited => Progress::Credited,
+            Wait::Snapshotted | Wait::Proven => Stage::Snapshotted,
+            Wait::Credited => Stage::Credited,
         }
     }
 }

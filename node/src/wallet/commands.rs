@@ -8,9 +8,11 @@
 //! An address begins with a prefix (`Hrp`, the human-readable part of Bech32) that shows whether it
 //! is for a development network, a test network or a network with real money.
 
+mod cold;
 mod faucet;
+mod ids;
 mod keys;
-mod open;
+mod outcome;
 mod payments;
 mod private;
 mod proofs;
@@ -25,7 +27,7 @@ pub use proofs::verify;
 use super::choice::Choice;
 use super::cli::private::{CreatePool, Unshield};
 use super::cli::{
-    Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand,
+    Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, Sum, WalletCommand,
 };
 use super::input::read_input;
 use ciborium::Value as Cbor;
@@ -36,13 +38,15 @@ use smt_pool::PrivateAddress;
 use smt_private::{NetworkPool, Node};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
-use smt_types::payment::read_call;
+use smt_types::payment::{Intent, read_call};
 use smt_types::{Address, Digest, NetworkId};
+use smt_wallet::ids::Once;
 use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
 use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
+use smt_wallet::send::Terms;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -113,6 +117,10 @@ pub(crate) fn contact(
 pub fn run(command: WalletCommand, pool: PoolSteps) -> Result<Report, Failure> {
     let Common { choice, rpc, .. } = command.common;
     let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice, pool };
+    // An early failure must not look final if an earlier command may have signed the payment.
+    let guard = |once: &Once, amount: Sum, outcome: Result<Report, Failure>| {
+        outcome.map_err(|failure| once.guard(&context.dir, &Terms::start(amount.amount()), failure))
+    };
     match command.action {
         Action::New(flags) => keys::new(&context, &flags),
         Action::Phrase(flags) => keys::phrase(&context, &flags),
@@ -121,22 +129,28 @@ pub fn run(command: WalletCommand, pool: PoolSteps) -> Result<Report, Failure> {
         Action::List(flags) => keys::list(&context, &flags),
         Action::Balance(flags) => queries::balance(&context, &flags),
         Action::Faucet(flags) => faucet::faucet(&context, &flags),
-        Action::Send(flags) if PrivateAddress::has_prefix(&flags.what.to) => {
-            private::send(&context, &flags)
+        Action::Send(flags) => {
+            let is_private = PrivateAddress::has_prefix(&flags.what.to);
+            let send = if is_private { private::send } else { payments::send };
+            guard(&flags.once, flags.what.amount, send(&context, &flags))
         }
-        Action::Send(flags) => payments::send(&context, &flags),
+        Action::NewId => Ok(ids::new_id()),
+        Action::Cancel(flags) => ids::end(&context, &flags, Intent::Cancel),
+        Action::Revoke(flags) => ids::end(&context, &flags, Intent::Revoke),
         // Shielding moves money into the pool for private payments, and unshielding pays it out.
-        Action::Shield(flags) => private::shield(&context, &flags),
-        Action::Unshield(flags) => private::unshield(&context, &flags),
+        Action::Shield(flags) => {
+            guard(&flags.once, flags.amount, private::shield(&context, &flags))
+        }
+        Action::Unshield(flags) => {
+            guard(&flags.once, flags.what.amount, private::unshield(&context, &flags))
+        }
         Action::Private(action) => private::account(&context, &action),
         Action::Pool(action) => private::pool(&context, &action),
-        // These two list and resend the signed payments whose outcome the user has not seen.
-        Action::Open(flags) => open::list(&context, &flags),
-        Action::Finish(flags) => open::finish(&context, &flags),
+        Action::Open(flags) => ids::list(&context, &flags),
         Action::History(flags) => queries::history(&context, flags),
         Action::Receipt(flags) => proofs::receipt(&context, &flags),
-        Action::Sign(flags) => payments::sign(&context, &flags),
-        Action::Submit(flags) => payments::submit(&context, &flags),
+        Action::Sign(flags) => cold::sign(&context, &flags),
+        Action::Submit(flags) => cold::submit(&context, &flags),
         Action::Genesis(flags) => proofs::genesis(&context, &flags),
         // Set aside the wallet's data about a network that was restarted from scratch.
         Action::Forget(flags) => proofs::forget(&context, &flags),
@@ -282,7 +296,7 @@ fn payee_of(keyring: &Keyring, text: &str) -> Result<Address, Failure> {
 }
 
 fn bad_address(message: impl Into<String>) -> Failure {
-    Failure::text(Exit::Failed, ErrorKind::BadAddress.word(), message)
+    Failure::text(Exit::Failed, ErrorKind::BadAddress.word(), message).with("final", true)
 }
 
 /// Parses a public address, and checks that it has the prefix `wanted`.
@@ -309,7 +323,8 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
                 found.as_str(),
                 wanted.as_str()
             ),
-        ));
+        )
+        .with("final", true));
     }
     Ok(())
 }

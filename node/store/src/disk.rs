@@ -53,6 +53,12 @@ impl Disk {
         self.failed.borrow_mut().take()
     }
 
+    /// Returns whether [`Disk::failure`] would return an error.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        self.failed.borrow().is_some()
+    }
+
     /// Commits all pushed writes as one atomic set.
     ///
     /// # Errors

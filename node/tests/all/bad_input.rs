@@ -247,7 +247,7 @@ fn shard_rows(
         row("cut short", submit(&good[..good.len() - 1], "final"), "bad_encoding"),
         row("a byte too many", submit(&[good.clone(), vec![0]].concat(), "final"), "bad_encoding"),
         row("unknown account, query", account(&stranger.text().0), "unknown_account"),
-        row("unknown account, payer", submit(&unknown, "final"), "unknown_account"),
+        row("unknown account, payer", submit(&unknown, "final"), "unknown_account").retryable(),
         row(
             "unknown payment",
             call("smt_getReceipt", json!({"id": "ab".repeat(32)})),

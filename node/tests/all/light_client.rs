@@ -4,7 +4,7 @@ use crate::support::net::{Local, Net};
 use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
-use smt_types::{Canonical as _, PaymentId, ShardAddress, SnapshotHeader};
+use smt_types::{Canonical as _, Payment, PaymentId, Seq, ShardAddress, SnapshotHeader};
 use smt_verify::{PROOF_FILE_BYTES, ProofFile};
 use std::fs;
 
@@ -56,10 +56,17 @@ fn an_account_is_audited_in_a_network_of_one_shard() {
     let reader = Reader::new(&prover);
     prover.prove();
     reader.fetch(first, &format!("--account {alice} --out old"));
-    let (id, _) = pay_and_prove(net, &prover, 0, 25);
+    // A cancellation takes a seq too, so the audit needs it.
+    let key = &net.person(first.node.shard, 0).key;
+    let cancellation =
+        Payment::cancellation(net.network, key.public(), Seq(0), smt_client::new_id());
+    first.pay(&cancellation.clone().sign(key), WaitFor::Final);
+    let (id, _) = pay_and_prove(net, &prover, 1, 25);
     reader.fetch(first, "--after old --out new");
-    reader.fetch(first, &format!("--payment {id} --after new --out payment"));
-    assert_eq!(reader.check("audit old new payment").unwrap()["paid"], "25");
+    for (id, file) in [(cancellation.id(), "cancellation"), (id, "payment")] {
+        reader.fetch(first, &format!("--payment {id} --after new --out {file}"));
+    }
+    assert_eq!(reader.check("audit old new cancellation payment").unwrap()["paid"], "25");
 }
 
 #[test]

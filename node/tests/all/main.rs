@@ -66,6 +66,7 @@ mod network_privacy;
 mod network_processes;
 mod network_programs;
 mod network_proofs;
+mod network_requests;
 mod network_seats;
 mod network_storage;
 mod network_sync;

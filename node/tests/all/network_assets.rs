@@ -8,9 +8,8 @@ use crate::support::net::{
 use serde_json::{Value, json};
 use smt_attacks::{Source, data};
 use smt_client::blocking::{Connection, SharedObject, Wallet};
-use smt_client::{Address, Bytes, Cbor, Data, Key, Pay, Prefix};
+use smt_client::{Address, Bytes, Cbor, Data, Key, Prefix};
 use smt_types::ShardAddress;
-use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
@@ -30,15 +29,6 @@ const RECEIVE: u32 = 1000;
 /// A connection to all replicas of a shard.
 fn connect(net: &Net, shard: ShardAddress) -> Connection {
     Connection::new(net.of(shard).map(|at| at.client.url())).unwrap().with_timeout(LONG)
-}
-
-/// The same, but it keeps its payments in this journal instead of the user's.
-fn connect_paying(net: &Net, shard: ShardAddress, journal: &Path) -> Connection {
-    Connection::builder(net.of(shard).map(|at| at.client.url()))
-        .journal(journal)
-        .build()
-        .unwrap()
-        .with_timeout(LONG)
 }
 
 fn address(key: &Key) -> Address {
@@ -261,10 +251,10 @@ fn of_two_buyers_one_gets_the_inscription_and_the_other_the_money_back() {
     let buyers = [1, 2].map(|shard| net.person(shards[shard], 0));
     let outcomes = std::thread::scope(|scope| {
         let races = buyers.map(|buyer| {
-            let connection = connect_paying(net, buyer.shard, folder.path());
+            let connection = connect(net, buyer.shard);
             let shop =
                 SharedObject::new(&connection, market.address, Some(&Key::from(buyer.key.clone())));
-            scope.spawn(move || shop.change_paying::<()>(7, &[&number], Pay::new(PRICE)))
+            scope.spawn(move || shop.change_paying::<()>(7, &[&number], PRICE))
         });
         races.map(|race| race.join().unwrap())
     });
@@ -322,7 +312,7 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
         |_| {},
     );
     let net = Process::net(&process.ready());
-    let connection = connect_paying(&net, ShardAddress::ROOT, folder.path());
+    let connection = connect(&net, ShardAddress::ROOT);
     let [owner, ann] = net.pair(ShardAddress::ROOT).map(|person| Key::from(person.key));
     let (key_file, stranger) = (folder.path().join("owner.key"), Key::make());
     smt_base::durable::create(&key_file, owner.export().as_bytes()).unwrap();
@@ -381,10 +371,10 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
     // A token has no receiver, so as a seller it refuses the money. Each time it comes back, and
     // can be paid out again.
     let (escrow, market) = (deploy("escrow", "1", &[]), deploy("inscriptions", "1", &[]));
-    let wallet = Wallet::in_memory(&connection, &ann);
+    let wallet = Wallet::new(&connection, &ann);
     let fee = wallet.fee().unwrap();
     let open = |buyer: &Key| escrow.call::<u32>(buyer, 2, &[&gold.address, &(10 * fee), &3_600u32]);
-    wallet.pay(escrow.address, 10 * fee, open(&ann).unwrap().to_string(), None).unwrap();
+    wallet.pay(escrow.address, 10 * fee, open(&ann).unwrap().to_string(), None, None).unwrap();
     for _ in 0..3 {
         fill(|| open(&stranger));
         escrow.call::<()>(&ann, 4, &[&0u32]).unwrap();
@@ -399,7 +389,7 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
     market.call::<()>(&owner, 6, &[&number, &Some(700u64)]).unwrap();
     fill(|| inscribe(&stranger));
     SharedObject::new(&connection, market.address, Some(&ann))
-        .change_paying::<()>(7, &[&number], Pay::new(700 + fee))
+        .change_paying::<()>(7, &[&number], 700 + fee)
         .unwrap();
     market.call::<()>(&ann, 8, &[&number, &address(&owner)]).unwrap();
 }

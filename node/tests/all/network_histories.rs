@@ -4,9 +4,8 @@ use crate::support::join::{Home, Network, Running, SEED, pay};
 use crate::support::net::{LONG, Net, Person, eventually, node, turn};
 use smt_api::client::ClientError;
 use smt_api::error::ErrorKind;
-use smt_api::methods::{GetAccountHistory, GetPayerReceipts};
-use smt_api::schema::{AccountHistory, History, PayerReceiptsQuery};
-use smt_api::wire::Decimal;
+use smt_api::methods::GetAccountHistory;
+use smt_api::schema::{AccountHistory, History};
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 
@@ -60,8 +59,6 @@ fn a_node_without_histories_forwards_or_refuses_and_hides_no_gap() {
     pay(&net, lean, &alice, 1, &bob);
     for at in [lean, other] {
         assert_eq!(wait_for_seqs(&net, at, &bob, &[0, 1]).first_epoch, None);
-        let query = PayerReceiptsQuery { address: alice.text(), before: Decimal(2), limit: None };
-        assert_eq!(net.at(at).client.call::<GetPayerReceipts>(&query).unwrap().receipts.len(), 2);
     }
 
     // Whichever replica is asked first, the one with the whole history answers.

@@ -131,18 +131,6 @@ fn an_endpoint_cannot_choose_what_is_signed() {
 }
 
 #[test]
-fn a_repeated_command_continues_its_call_after_another_command_has_awaited_it() {
-    let local = Local::start(1, 3, 200);
-    let user = User::of(&local);
-    let add = |amount| user.json(&user.1, &["call", "table", "add", "n", amount])["answer"].clone();
-    let garbling = liar(&user.1, &[(r#""answer":"07""#, r#""answer":"zz""#)]);
-    let unfinished = user.json(&garbling, &["call", "table", "add", "n", "7", "--timeout", "3"]);
-    assert_eq!(unfinished["kind"], "outcome_unknown", "{unfinished}");
-    let sums = ["1", "7", "7"].map(|amount| add(amount).to_string().replace('"', ""));
-    assert_eq!(sums, ["8", "7", "15"]);
-}
-
-#[test]
 fn foreign_texts_are_escaped_and_secrets_are_not_repeated() {
     let local = Local::start(1, 3, 200);
     let (user, hostile) = (User::of(&local), "\x1b[2J\r\u{9b}\u{202e}\npaid");

@@ -89,17 +89,14 @@ fn a_payer_learns_the_answer_or_the_refusal_and_can_prove_it() {
         &["paid 5", "accepted by the object"],
     );
     let buy = format!("object call {shop} buy 7 KEY");
-    let bought = user.json(&format!("{buy} --pay 700 --idempotency-key order"), 0);
+    let order = user.get("wallet new-id", "request_id");
+    let bought = user.json(&format!("{buy} --pay 700 --id {order}"), 0);
     assert_eq!((&bought["answer"], &bought["paid"]), (&json!("8"), &json!(true)));
-    user.sees(
-        &format!("{buy} --pay 700 --idempotency-key order"),
-        0,
-        &["8\n", "nothing more was paid"],
-    );
+    user.sees(&format!("{buy} --pay 700 --id {order}"), 0, &["8\n", "nothing more was paid"]);
     let refused = user.json(&format!("{buy} --pay 6"), 1);
     assert_eq!((&refused["kind"], &refused["paid"]), (&json!("wrong_price"), &json!(false)));
     user.sees(&format!("object call {shop} add 1 KEY --pay 6"), 2, &["takes no money"]);
-    user.sees(&format!("{buy} --idempotency-key other"), 2, &["--pay"]);
+    user.sees(&format!("{buy} --pay 6 --id {order}"), 1, &["(id_mismatch)"]);
 
     let nowhere = Address::of_object([7; 32]).to_bech32(smt_types::address::Hrp::Dev);
     user.sees(
@@ -116,7 +113,7 @@ fn a_payer_learns_the_answer_or_the_refusal_and_can_prove_it() {
         &["sent 9", "may have refused"],
     );
     at.expect_account(person, start - 705, 5);
-    user.sees(&format!("wallet open {}", user.address), 0, &["no open payments"]);
+    user.sees(&format!("wallet open {}", user.address), 0, &["no open ids"]);
     user.sees(
         &format!("wallet history {}", user.address),
         0,
@@ -177,9 +174,45 @@ fn an_endpoint_cannot_decide_an_outcome() {
     assert_ne!(unknown["paid"], true, "{unknown}");
     assert_eq!(user.json(&format!("{} --timeout 1", buy(2)), 3)["id"], unknown["id"]);
     proxy.be_honest();
-    let finished = user.json(&format!("wallet finish {}", user.address), 0);
-    assert_eq!(finished["payments"][0]["refusal"]["kind"], "wrong_price", "{finished}");
+    let finished = user.json(&buy(2), 1);
+    assert_eq!((&finished["kind"], &finished["id"]), (&json!("wrong_price"), &unknown["id"]));
     at.expect_account(person, start - 200, 4);
+}
+
+#[test]
+fn a_call_runs_once_under_its_id_and_only_a_verdict_ends_it() {
+    let local = Local::start(1, 3, 200);
+    let (at, person) = (&local.net.endpoints[0], local.net.person(ShardAddress::ROOT, 0));
+    let proxy = Proxy::before(at);
+    let (user, laptop) = (User::new(person, &proxy.url), User::new(person, at.client.url()));
+    let add = |amount: u64| format!("object call table add n {amount} KEY");
+    let sum = |user: &User, line: &str| user.json(line, 0)["answer"].to_string().replace('"', "");
+
+    // The call runs, but its verdict is withheld. Another command does not take its id.
+    let error = |kind: &str, details: Value| {
+        let data = json!({ "kind": kind, "retryable": false, "final": true, "details": details });
+        json!({ "error": { "code": -32000, "message": "no", "data": data } })
+    };
+    proxy.lie("smt_getVerdict", move |_, _| error("expired", json!({})));
+    let unknown = user.json(&format!("{} --timeout 2", add(7)), 3);
+    assert_eq!((&unknown["kind"], &unknown["final"]), (&json!("outcome_unknown"), &json!(false)));
+    proxy.be_honest();
+    assert_eq!([1, 7, 7].map(|amount| sum(&user, &add(amount))), ["8", "7", "15"]);
+
+    // A named id holds on another device, and only for its own arguments.
+    let id = unknown["request_id"].as_str().unwrap();
+    assert_eq!(sum(&laptop, &format!("{} --id {id}", add(7))), "7");
+    laptop.sees(&format!("{} --id {id}", add(8)), 1, &["(id_mismatch)"]);
+
+    // A refusal that the endpoint invents settles nothing, and neither does a missing object.
+    let tried = json!({ "refusal": "sold_out", "tried": "true" });
+    proxy.lie("smt_submitOperation", move |_, _| error("refused", tried.clone()));
+    user.sees(&add(100), 3, &["the node says", "still open", "(sold_out)"]);
+    proxy.lie("smt_getObject", move |_, _| error("unknown_object", json!({})));
+    user.sees(&add(100), 3, &["an earlier one may have"]);
+    proxy.be_honest();
+    assert_eq!(sum(&user, &add(100)), "115");
+    user.sees(&format!("wallet open {}", user.address), 0, &["no open ids"]);
 }
 
 #[test]

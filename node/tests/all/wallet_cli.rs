@@ -4,13 +4,12 @@ use crate::support::net::PROGRAM;
 use crate::support::paynode::{Fault, PayNode, payer};
 use crate::support::serve::{serve, serve_tls};
 use clap::Parser;
-use serde_json::Value;
-use smt_api::schema;
+use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report, finish};
 use smt_node::wallet::cli::{ReceiptAction, ReceiptCommand, WalletCommand};
 use smt_node::wallet::commands;
-use smt_types::Address;
 use smt_types::address::Hrp;
+use smt_types::{Address, Amount, Canonical as _, Payment, RequestId, Seq};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -56,7 +55,7 @@ impl Home {
         let head = ["smt-node".to_owned()].into_iter();
         match Program::try_parse_from(head.chain(words)).unwrap() {
             Program::Wallet(mut command) => {
-                command.common.choice.wallet_dir = Some(wallet.into());
+                command.common.choice.wallet_dir.get_or_insert(wallet.into());
                 command.common.rpc.get_or_insert_with(|| self.url.parse().unwrap());
                 commands::run(*command, smt_node::object::POOL_STEPS)
             }
@@ -76,12 +75,64 @@ impl Home {
         json
     }
 
-    fn fails(&self, line: &str) -> (Exit, String) {
+    /// Returns the exit code and the kind, the message, and the fields of a failure.
+    fn failure(&self, line: &str) -> ((Exit, String), String, Value) {
         let failure = self.run(line).expect_err(line);
         let told = (failure.exit, failure.kind.clone());
+        let (message, fields) = (failure.message.clone(), json!(failure.fields));
         assert_eq!(finish(Err(failure), true), told.0);
-        told
+        (told, message, fields)
     }
+
+    fn fails(&self, line: &str) -> (Exit, String) {
+        self.failure(line).0
+    }
+
+    /// Runs a command while the node withholds its payments, and returns the id that stays open.
+    fn interrupt(&self, line: &str) -> RequestId {
+        self.node.fault(vec![Fault::LoseRequest; 1_000]);
+        let (told, message, fields) = self.failure(&format!("{line} --timeout 1"));
+        self.node.fault([]);
+        let id = fields["request_id"].as_str().unwrap();
+        assert_eq!((told, &fields["final"]), (open("outcome_unknown"), &json!(false)), "{message}");
+        assert!(message.contains(&format!("wallet cancel {id}")), "{message}");
+        id.parse().unwrap()
+    }
+
+    /// Submits a withheld payment of `amount` behind the wallet's back. Returns whether it pays.
+    fn release(&self, request: RequestId, seq: u64, amount: u64) -> bool {
+        let (network, payee) = (self.node.genesis.network, Address([9; 32]));
+        let payment = Payment::new(network, payer().public(), Seq(seq), payee, Amount(amount));
+        let signed = hex::encode(Payment { request, ..payment }.sign(&payer()).to_bytes());
+        self.node
+            .call("smt_submitTransaction", &json!({ "payment": signed, "wait": "final" }))
+            .is_ok()
+    }
+
+    fn amounts(&self) -> Vec<u64> {
+        self.node.applied().iter().map(|signed| signed.payment.amount.0).collect()
+    }
+
+    fn open_ids(&self) -> Vec<RequestId> {
+        let listed = self.json(&format!("wallet open {}", own()));
+        let id = |request: &Value| request["request_id"].as_str().unwrap().parse().unwrap();
+        listed["requests"].as_array().unwrap().iter().map(id).collect()
+    }
+}
+
+fn send(amount: &str) -> String {
+    format!("wallet send --key-file @key --to {} --amount {amount}", payee())
+}
+
+fn sign(rest: &str) -> String {
+    format!(
+        "wallet sign --key-file @key --network-id 2147483655 {}",
+        rest.replace("TO", &format!("--to {}", payee()))
+    )
+}
+
+fn open(kind: &str) -> (Exit, String) {
+    (Exit::Unfinished, kind.to_owned())
 }
 
 fn failed(kind: &str) -> (Exit, String) {
@@ -115,11 +166,11 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
     assert_eq!(balances["accounts"][0]["known"], false);
     assert_eq!(balances["accounts"][1]["balance"], "1000");
 
-    let send = format!(
+    let line = format!(
         "wallet send --from rich --passphrase-file @passphrase --to {} --amount 5 --memo hi",
         payee()
     );
-    let paid = home.json(&send);
+    let paid = home.json(&line);
     assert_eq!((paid["stage"].as_str(), paid["paid"].as_bool()), (Some("final"), Some(true)));
     assert_eq!((paid["seq"].as_str(), paid["memo"].as_str()), (Some("0"), Some("6869")));
     assert_eq!(home.json("wallet balance rich")["accounts"][0]["balance"], "995");
@@ -155,19 +206,16 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
 #[test]
 fn offline_signing_and_submitting_apart() {
     let home = Home::new();
-    let sign = |amount: u64| {
-        format!(
-            "wallet sign --key-file @key --to {} --amount {amount} --network-id 2147483655 --seq \
-             0 --out @paper-{amount}",
-            payee()
-        )
-    };
-    let signed = home.json(&sign(5));
-    assert_eq!(home.fails(&sign(6)), failed("seq_given_out"));
-    assert!(!home.path("paper-6").exists());
-    fs::remove_file(home.path("paper-5")).unwrap();
-    // The same wish signs nothing new: the bytes are those on disk.
-    assert_eq!(home.json(&sign(5))["payment"], signed["payment"]);
+    let signed = home.json(&sign("TO --amount 5 --seq 0 --out @paper-5"));
+    let id = signed["request_id"].as_str().unwrap();
+    // The same id and seq give the same bytes, and the wallet never refuses to sign.
+    assert_eq!(
+        home.json(&sign(&format!("TO --amount 5 --seq 0 --id {id}")))["payment"],
+        signed["payment"]
+    );
+    assert_ne!(home.json(&sign("TO --amount 6 --seq 0"))["request_id"], id);
+    assert_eq!(home.json(&sign("TO --amount 6 --seq 0 --no-id"))["request_id"], Value::Null);
+    assert_eq!(home.fails(&sign("TO --amount 0 --seq 0")), failed("amount_zero"));
     let submitted = home.json("wallet submit @paper-5");
     assert_eq!(
         (submitted["id"].clone(), submitted["paid"].as_bool()),
@@ -182,7 +230,7 @@ fn offline_signing_and_submitting_apart() {
     );
     assert_eq!(home.fails(&elsewhere.replace("2147483656", "8")), failed("wrong_prefix"));
     home.json(&elsewhere);
-    assert_eq!(home.fails("wallet submit @other"), failed("wrong_network"));
+    assert_eq!(home.fails("wallet submit @other"), open("wrong_network"));
     let text = fs::read_to_string(home.path("paper-5")).unwrap();
     for (file, text, kind) in [
         ("short", text[..40].to_owned(), "bad_encoding"),
@@ -197,121 +245,220 @@ fn offline_signing_and_submitting_apart() {
 }
 
 #[test]
-fn unfinished_exits_3_and_the_same_command_goes_on() {
+fn a_cold_key_signs_again_with_the_same_id_if_its_seq_is_used_or_void() {
+    for kind in ["seq_used", "void"] {
+        let home = Home::new();
+        let signed = home.json(&sign("TO --amount 5 --seq 0 --out @first"));
+        let id = signed["request_id"].as_str().unwrap();
+        if kind == "void" {
+            let bytes = hex::decode(signed["payment"].as_str().unwrap()).unwrap();
+            home.node.void_next(&smt_types::SignedPayment::from_bytes(&bytes, 1_000).unwrap());
+        } else {
+            home.json(&send("1"));
+        }
+        let (told, message, fields) = home.failure("wallet submit @first");
+        assert_eq!((told, &fields["next_seq"]), (open(kind), &json!("1")));
+        assert!(message.contains(&format!("wallet sign --id {id} --seq 1")), "{message}");
+        let second = home.json(&sign(&format!("TO --amount 5 --seq 1 --id {id} --out @second")));
+        for file in ["second", "first"] {
+            assert_eq!(home.json(&format!("wallet submit @{file}"))["id"], second["id"]);
+        }
+        assert_eq!(home.node.applied().len(), 2);
+    }
+}
+
+#[test]
+fn a_cold_key_cancels_a_typo_and_revokes_an_id_that_is_too_old() {
     let home = Home::new();
-    let send = format!("wallet send --key-file @key --to {} --amount 5 --timeout 0", payee());
-    home.node.fault([Fault::LoseReply]);
-    assert_eq!(home.fails(&send), (Exit::Unfinished, "unreachable".into()));
+    let id = |signed: Value| signed["request_id"].as_str().unwrap().parse::<RequestId>().unwrap();
+    let typo = id(home.json(&sign("TO --amount 5000 --seq 0 --out @typo")));
+    let (told, message, _) = home.failure("wallet submit @typo");
+    assert_eq!(told, open("insufficient_funds"));
+    assert!(message.contains(&format!("wallet sign --cancel {typo} --seq 0")), "{message}");
+    assert!(message.contains("balance") && !message.contains("refused"), "{message}");
+    home.json(&sign(&format!("--cancel {typo} --seq 0 --out @cancel")));
+    assert_eq!(home.json("wallet submit @cancel")["state"], "cancelled");
+    home.node.credit(payer().public().address(), 5_000);
+    assert_eq!(home.fails("wallet submit @typo"), failed("cancelled"));
+
+    let far = id(home.json(&sign("TO --amount 5 --seq 5000 --out @far")));
+    let (_, message, _) = home.failure("wallet submit @far --timeout 1");
+    assert!(message.contains(&format!("wallet sign --cancel {far} --seq 1")), "{message}");
+
+    let late = id(home.json(&sign("TO --amount 5 --seq 1 --out @late")));
+    home.node.forget(late);
+    let (told, message, _) = home.failure("wallet submit @late");
+    assert_eq!(told, open("too_old"));
+    assert!(message.contains(&format!("wallet sign --revoke {late} --seq 1")), "{message}");
+    home.json(&sign(&format!("--revoke {late} --seq 1 --out @revoke")));
+    assert_eq!(home.json("wallet submit @revoke")["state"], "revoked");
+    assert_eq!(home.amounts(), [0, 0]);
+}
+
+#[test]
+fn a_payment_without_an_id_is_open_unless_a_proof_ends_it() {
+    let home = Home::new();
+    home.json(&sign("TO --amount 5 --seq 0 --no-id --out @signed"));
+    for kind in [smt_api::ErrorKind::SeqUsed, smt_api::ErrorKind::InsufficientFunds] {
+        home.node.fault([Fault::Answer(smt_api::RpcError::new(kind, "no"))]);
+        assert_eq!(home.fails("wallet submit @signed --timeout 1"), open(kind.word()));
+    }
+    assert_eq!(home.json("wallet submit @signed")["paid"], true);
+}
+
+#[test]
+fn only_the_same_command_continues_an_open_id() {
+    let home = Home::new();
+    let id = home.interrupt(&send("5"));
+    assert_eq!((home.interrupt(&send("5")), home.open_ids()), (id, vec![id]));
+    home.json(&send("6"));
+    home.json(&send("5 --memo other"));
+    assert_eq!(home.amounts(), [6, 5]);
+    assert!(home.release(id, 2, 5));
+    let repeated = home.json(&send("5"));
     assert_eq!(
-        home.json(&format!("wallet history {}", own()))["unconfirmed"].as_array().unwrap().len(),
-        1
+        (&repeated["resumed"], &repeated["request_id"]),
+        (&json!(true), &json!(id.to_string()))
     );
-    assert_eq!(home.json(&send)["resumed"], true);
-    assert_eq!(home.json(&send)["resumed"], false);
-    assert_eq!(home.node.applied().len(), 2);
-    home.node.assert_one_payment_per_seq();
+    assert_eq!((home.amounts(), home.open_ids()), (vec![6, 5, 5], vec![]));
+    assert_eq!(home.json(&send("5"))["resumed"], false);
+
+    let id = home.interrupt(&send("7"));
+    assert_ne!(home.json(&send("7 --again"))["request_id"], id.to_string());
+
+    // A damaged file might have any terms, so only a named id can go on.
+    let id = home.interrupt(&send("8"));
+    fs::write(home.path(&format!("wallet/open/{id}")), "{").unwrap();
+    assert_eq!(home.fails(&send("8")), open("damaged"));
+    home.json(&send(&format!("8 --id {id}")));
+}
+
+#[test]
+fn an_id_stays_open_until_its_answer_is_printed() {
+    let home = Home::new();
+    let unprinted = home.run(&send("5")).unwrap();
+    // That command is still running, so an equal one is another payment.
+    assert_ne!(home.json(&send("5"))["id"], unprinted.json["id"]);
+    let id = unprinted.json["id"].clone();
+    drop(unprinted);
+    assert_eq!((&home.json(&send("5"))["id"], home.amounts()), (&id, vec![5, 5]));
 }
 
 #[test]
 fn repeating_a_payment_of_everything_continues_it() {
     let home = Home::new();
-    let send = format!("wallet send --key-file @key --to {} --amount all --timeout 0", payee());
-    home.node.fault([Fault::LoseReply]);
-    assert_eq!(home.fails(&send).0, Exit::Unfinished);
-    let repeated = home.json(&send);
+    let (small, all) = (home.interrupt(&send("7")), home.interrupt(&send("all")));
+    assert!(small != all && home.release(all, 0, 1_000));
+    let repeated = home.json(&send("all"));
     assert_eq!((&repeated["amount"], &repeated["resumed"]), (&"1000".into(), &true.into()));
-    assert_eq!(home.node.applied().len(), 1);
-    let empty = home.run(&send).expect_err("the account is empty");
-    assert!(empty.message.contains("nothing to send"), "{empty:?}");
+    assert_eq!(home.fails(&send("all")), failed("insufficient_funds"));
+    assert_eq!(home.amounts(), [1_000]);
 }
 
 #[test]
-fn a_payment_of_everything_does_not_stop_at_a_smaller_open_payment() {
+fn a_named_id_pays_once_from_any_wallet_even_one_that_cannot_be_written() {
     let home = Home::new();
-    let send = format!("wallet send --key-file @key --to {} --timeout 0 --amount", payee());
-    home.node.fault([Fault::LoseReply]);
-    assert_eq!(home.fails(&format!("{send} 7")).0, Exit::Unfinished);
-    assert_eq!(home.json(&format!("{send} all"))["amount"], "993");
-}
-
-#[test]
-fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
-    let home = Home::new();
-    let send =
-        |rest: &str| format!("wallet send --key-file @key --to {} --timeout 0 {rest}", payee());
-    let (open, finish) =
-        (format!("wallet open {}", own()), format!("wallet finish {} --timeout 0", own()));
-    home.node.fault([Fault::LoseRequest, Fault::LoseReply]);
-    assert_eq!(home.fails(&send("--amount all --idempotency-key order")).0, Exit::Unfinished);
-    assert_eq!(home.fails(&finish), (Exit::Unfinished, "outcome_unknown".into()));
-    assert_eq!(home.json(&open)["payments"][0]["idempotency_key"], "order");
-    let finished = home.json(&finish)["payments"][0].clone();
-    assert_eq!((&finished["outcome"], &finished["amount"]), (&"paid".into(), &"1000".into()));
-    assert!(home.json(&open)["payments"].as_array().unwrap().is_empty());
-    let again = home.json(&send("--amount all --idempotency-key order"));
-    assert_eq!((&again["id"], &again["resumed"]), (&finished["id"], &true.into()));
-    assert_eq!(
-        home.fails(&send("--amount 6 --idempotency-key order")),
-        failed("idempotency_mismatch")
-    );
-    assert_eq!(home.node.applied().len(), 1);
-}
-
-#[test]
-fn idempotency_key_holds_in_another_wallet_unless_its_search_is_off() {
-    let home = Home::new();
-    let send = |rest: &str| {
-        format!("wallet send --key-file @key --to {} --amount 5 --timeout 0 {rest}", payee())
-    };
-    let lose_journal = || std::fs::remove_dir_all(home.path("wallet")).unwrap();
-    let first = home.json(&send("--idempotency-key order"));
-    lose_journal();
-    let again = home.json(&send("--idempotency-key order"));
-    assert_eq!((&again["id"], &again["resumed"]), (&first["id"], &true.into()));
-    lose_journal();
-    home.node.prune_below(1);
-    assert_eq!(
-        home.fails(&send("--idempotency-key other")),
-        (Exit::Unfinished, "outcome_unknown".into())
-    );
-    assert_eq!(home.node.applied().len(), 1);
-    assert_eq!(home.json(&send("--idempotency-key other --idempotency-period 0"))["seq"], "1");
-}
-
-#[test]
-fn endpoint_cannot_add_a_line_to_an_error() {
-    let home = Home::new();
-    for kind in [smt_api::ErrorKind::Overloaded, smt_api::ErrorKind::BadEncoding] {
-        home.node.fault([Fault::Answer(smt_api::RpcError::new(kind, "no\npaid 5"))]);
-        let failure = home
-            .run(&format!("wallet send --key-file @key --to {} --amount 5 --timeout 0", payee()))
-            .unwrap_err();
-        assert!(failure.message.contains(r"no\npaid 5"), "{}", failure.message);
+    let id = home.json("wallet new-id")["request_id"].as_str().unwrap().to_owned();
+    let first = home.json(&send(&format!("5 --id {id} --wallet-dir /dev/null/wallet")));
+    for wallet in ["@wallet", "/dev/null/wallet"] {
+        let again =
+            home.json(&send(&format!("5 --id {} --wallet-dir {wallet}", id.to_uppercase())));
+        assert_eq!((&again["id"], &again["resumed"]), (&first["id"], &true.into()));
     }
+    assert_eq!(home.fails(&send(&format!("6 --id {id}"))), failed("id_mismatch"));
+    assert_eq!(home.fails(&send("5 --wallet-dir /dev/null/wallet")), failed("file"));
+    assert_eq!(home.amounts(), [5]);
+}
+
+#[test]
+fn a_failure_is_final_only_if_no_earlier_command_can_have_signed() {
+    let home = Home::new();
+    let named = format!("--id {}", smt_client::new_id());
+    assert_eq!(home.fails(&send("1001")), failed("insufficient_funds"));
+    assert_eq!(home.fails(&send(&format!("1001 {named}"))), open("insufficient_funds"));
+    assert_eq!(home.fails(&send(&format!("0 {named}"))), failed("amount_zero"));
+    assert_eq!(home.open_ids(), []);
+    assert_eq!(home.fails(&send("5 --network-id 8")), failed("wrong_network"));
+    assert_eq!(home.fails(&send(&format!("5 --network-id 8 {named}"))), open("wrong_network"));
+    home.interrupt(&send("5"));
+    assert_eq!(home.fails(&send("5 --network-id 8")), open("wrong_network"));
+
+    // An endpoint's word settles nothing, and cannot add a line to the error.
+    for kind in [smt_api::ErrorKind::Overloaded, smt_api::ErrorKind::AmountZero] {
+        home.node.fault(vec![Fault::Answer(smt_api::RpcError::new(kind, "no\npaid 5")); 1_000]);
+        let (told, message, fields) = home.failure(&send("6 --timeout 1"));
+        assert_eq!((told, &fields["cause"]), (open("outcome_unknown"), &json!(kind.word())));
+        assert!(message.contains(r"no\npaid 5"), "{message}");
+    }
+}
+
+#[test]
+fn cancelling_tells_which_came_first() {
+    let home = Home::new();
+    let cancel = |id: RequestId| format!("wallet cancel {id} --key-file @key");
+    let id = home.interrupt(&send("5"));
+    for _ in 0..2 {
+        assert_eq!(home.json(&cancel(id))["state"], "cancelled");
+    }
+    assert!(home.open_ids().is_empty() && !home.release(id, 1, 5));
+    // A script that is still repeating the command must not pay under a new id.
+    assert_eq!(home.fails(&send("5")), failed("cancelled"));
+
+    let id = home.interrupt(&send("5"));
+    assert!(home.release(id, 1, 5));
+    assert_eq!(home.fails(&cancel(id)), failed("already_paid"));
+    assert_eq!((&home.json(&send("5"))["resumed"], home.amounts()), (&json!(true), vec![0, 5]));
+}
+
+#[test]
+fn the_open_id_of_a_call_cannot_be_cancelled() {
+    let home = Home::new();
+    let id = home.interrupt(&send("5"));
+    let file = home.path(&format!("wallet/open/{id}"));
+    let record = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, record.replace("pay 5 to ", "call add of ")).unwrap();
+    assert_eq!(home.fails(&format!("wallet cancel {id} --key-file @key")), failed("is_call"));
+    assert_eq!((home.open_ids(), home.amounts()), (vec![id], vec![]));
+}
+
+#[test]
+fn an_id_that_is_too_old_is_never_replaced() {
+    let home = Home::new();
+    let paid = home.json(&send("4"));
+    let id = home.interrupt(&send("5"));
+    home.node.forget(id);
+    for line in [send("5"), send("5"), format!("wallet cancel {id} --key-file @key")] {
+        let (told, message, _) = home.failure(&line);
+        assert_eq!(told, open("too_old"));
+        assert!(
+            message.contains(&format!("wallet revoke {id}")) && message.contains("archive export"),
+            "{message}"
+        );
+    }
+    assert_eq!(home.json(&format!("wallet revoke {id} --key-file @key"))["state"], "revoked");
+    let (told, message, _) = home.failure(&send("5"));
+    assert_eq!((told, home.open_ids(), home.amounts()), (open("revoked"), vec![id], vec![4, 0]));
+    assert!(message.contains("--again") && message.contains("restart.json"), "{message}");
+
+    // The wallet that has paid an id still has its receipt, also for use offline.
+    let named = send(&format!("4 --id {}", paid["request_id"].as_str().unwrap()));
+    assert_eq!(home.json(&named)["id"], paid["id"]);
+    assert_eq!(home.fails(&format!("{named} --wallet-dir @other")), open("too_old"));
+    let offline =
+        format!("wallet receipt {} --rpc http://127.0.0.1:1", paid["id"].as_str().unwrap());
+    assert_eq!(home.json(&offline)["receipt"], paid["receipt"]);
 }
 
 #[test]
 fn what_was_paid_is_in_the_history_at_once() {
     let home = Home::new();
-    let send = |amount: u64| {
-        format!("wallet send --key-file @key --to {} --amount {amount} --timeout 0", payee())
-    };
-    let paid = home.json(&send(5));
+    let paid = home.json(&send("5"));
     // The node's cuts have nothing yet.
     let history = home.json(&format!("wallet history {}", own()));
     let entry = &history["entries"][0];
     assert_eq!(
         (&entry["id"], &entry["stage"], &entry["amount"]),
         (&paid["id"], &"final".into(), &"5".into())
-    );
-    home.node.fault([Fault::Only(schema::Stage::Certified)]);
-    assert_eq!(home.fails(&send(6)).0, Exit::Unfinished);
-    let text = home.run(&format!("wallet history {}", own())).unwrap().human;
-    assert!(
-        text.starts_with("-6 to ")
-            && text.contains("  certified  seq 1")
-            && text.contains("\n-5 to "),
-        "{text}"
     );
 }
 
@@ -351,7 +498,7 @@ fn a_key_is_paid_by_its_name() {
 #[test]
 fn mistakes_have_kinds_of_their_own() {
     let home = Home::new();
-    let send = |rest: &str| format!("wallet send --key-file @key --timeout 0 {rest}");
+    let send = |rest: &str| format!("wallet send --key-file @key {rest}");
     let to = payee();
     let mistyped = format!("{}q", &to[..to.len() - 1]);
     let main = Address([9; 32]).to_bech32(Hrp::Main);
@@ -366,6 +513,8 @@ fn mistakes_have_kinds_of_their_own() {
         (send(&format!("--to {} --amount 1", own())), "self_payment"),
         (send(&format!("--to {to} --amount 1 --memo {long}")), "memo_too_long"),
         (send(&format!("--to {to} --amount 1 --network-id 8")), "wrong_network"),
+        (send(&format!("--to {to} --amount 1 --id order-17")), "bad_id"),
+        (format!("wallet cancel {} --key-file @key", RequestId::NIL), "bad_id"),
         (format!("wallet send --from nobody --to {to} --amount 1"), "unknown_key"),
         ("wallet balance nobody".into(), "unknown_key"),
         (format!("wallet receipt {}", "0".repeat(64)), "unknown_transaction"),
@@ -383,7 +532,7 @@ fn mistakes_have_kinds_of_their_own() {
     let line = format!("wallet send --from a --passphrase-file @wrong --to {to} --amount 1");
     assert_eq!(home.fails(&line), failed("wrong_passphrase"));
     let line = format!("wallet send --from a --passphrase-file @passphrase --to {to} --amount 1");
-    assert_eq!(home.fails(&line), failed("unknown_account"));
+    assert_eq!(home.fails(&line), failed("insufficient_funds"));
     fs::set_permissions(home.path("key"), fs::Permissions::from_mode(0o644)).unwrap();
     assert_eq!(home.fails(&send(&format!("--to {to} --amount 1"))), failed("too_open"));
     assert_eq!(home.node.shown(), 0, "nothing was sent");
@@ -404,6 +553,11 @@ fn command_line_takes_no_secret_and_refuses_bad_values() {
         "wallet send --from a --to a --amount 01",
         "wallet send --from ../a --to a --amount 1",
         "wallet send --from a --to a --amount 1 --wait paid",
+        "wallet send --from a --to a --amount 1 --wait certified",
+        "wallet sign --seq 0",
+        "wallet sign --seq 0 --to a",
+        "wallet sign --seq 0 --cancel a --amount 1",
+        "wallet sign --seq 0 --to a --amount 1 --id a --no-id",
         "wallet receipt 00",
         "wallet recover abandon about",
         "wallet recover --account 2147483648",
@@ -421,7 +575,8 @@ fn command_line_takes_no_secret_and_refuses_bad_values() {
 fn everything_kept_is_the_owners_alone() {
     let home = Home::new();
     home.json("wallet new --passphrase-file @passphrase");
-    home.json(&format!("wallet send --key-file @key --to {} --amount 5", payee()));
+    home.json(&send("5"));
+    home.interrupt(&send("6"));
     let mut dirs = vec![home.path("wallet")];
     let mut files = 0;
     while let Some(dir) = dirs.pop() {
@@ -440,5 +595,5 @@ fn everything_kept_is_the_owners_alone() {
             }
         }
     }
-    assert!(files >= 7, "{files} files");
+    assert!(files >= 5, "{files} files");
 }

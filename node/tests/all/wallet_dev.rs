@@ -90,8 +90,8 @@ fn from_key_to_receipt() {
 
     // Payments to every stage, in the own shard and across.
     for (seq, (stage, payee)) in [
-        ("received", &here),
-        ("certified", &there),
+        ("snapshotted", &here),
+        ("final", &there),
         ("final", &here),
         ("snapshotted", &there),
         ("credited", &there),
@@ -148,6 +148,9 @@ fn from_key_to_receipt() {
     flip(&home.dir.path().join("receipt.bin"), &home.dir.path().join("flipped.bin"), 100);
     home.refused(&format!("receipt --json verify flipped.bin {verify}"), 1, "receipt_refused");
 
+    // The wallet has kept the receipt.
+    assert_eq!(home.done(&format!("wallet --json receipt {id}"))["amount"], "7");
+
     // Nobody answers: not finished. After a restart from the same state everything is there.
     let send = format!(
         "wallet --json send --from alice --to {here} --amount 5 --passphrase-file pass --timeout 1"
@@ -157,7 +160,7 @@ fn from_key_to_receipt() {
     let line = process.ready();
     assert_ne!(process.pid(), ended);
     let home = Home { url: text(&line["rpc"][4]["url"]), ..home };
-    let again = home.done(&format!("wallet --json receipt {id}"));
+    let again = home.done(&format!("wallet --json --wallet-dir other receipt {id}"));
     assert_eq!(again["id"], Value::from(id.as_str()));
 
     // Refusals, each with its word.
@@ -201,7 +204,7 @@ fn with_a_fee_all_can_be_paid_and_histories_add_up() {
     let prices = info.limits.prices.unwrap();
     let (fee, start) = (prices.fee.0, number(&line["keys"][0]["balance"]));
     let key = Key::import(&text(&line["keys"][0]["seed"])).unwrap();
-    let wallet = Wallet::in_memory(&Connection::new([&home.url]).unwrap(), &key);
+    let wallet = Wallet::new(&Connection::new([&home.url]).unwrap(), &key);
     assert_eq!(wallet.payable().unwrap(), start - fee);
 
     let send =

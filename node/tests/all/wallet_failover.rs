@@ -126,7 +126,8 @@ fn a_command_goes_on_when_its_endpoint_fails_and_signs_only_once() {
     let urls = [0, 1].map(|at: usize| local.net.endpoints[at].client.url());
     let send = format!("wallet send --key-file key --to {} --amount 5 --timeout 100", bob.text());
     let balance = format!("wallet balance {}", bob.text());
-    // Returns the calls of `method` at both endpoints.
+    // Returns the calls of `method` at both endpoints. The second one need not get a payment,
+    // because the wallet asks it for the id's receipt first.
     let run = |line: &str, method, fault| {
         let fronts = [Front::before(urls[0], Some((method, fault))), Front::before(urls[1], None)];
         let user = User::with_endpoints(&local, &[&fronts[0].url, &fronts[1].url]);
@@ -136,8 +137,11 @@ fn a_command_goes_on_when_its_endpoint_fails_and_signs_only_once() {
         )
         .unwrap();
         user.done(line);
+        let has_moved = !fronts[1].calls(method).is_empty()
+            || !fronts[1].calls("smt_getRequests").is_empty()
+            || !fronts[1].calls("smt_getVerdict").is_empty();
         let calls = fronts.map(|front| front.calls(method));
-        assert!(calls.iter().all(|calls| !calls.is_empty()), "{line}, {fault:?}: {calls:?}");
+        assert!(!calls[0].is_empty() && has_moved, "{line}, {fault:?}: {calls:?}");
         calls.concat()
     };
     let is_one =
@@ -157,10 +161,6 @@ fn a_command_goes_on_when_its_endpoint_fails_and_signs_only_once() {
         // These have one payer, so they take turns.
         for fault in faults {
             assert!(is_one(run(&send, "smt_submitTransaction", fault), "payment"), "{fault:?}");
-            // The next wallet would turn to the other endpoint early if the first could not prove
-            // the account's next seq yet.
-            let first = &local.net.endpoints[0];
-            first.wait_epoch(first.info().unwrap().epoch.0 + 3);
         }
     });
 }

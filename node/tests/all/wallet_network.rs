@@ -1,49 +1,45 @@
 //! The wallet against real replicas, where it needs more than a receipt.
 
-use crate::support::net::{LONG, LONG_MS, Local, PROGRAM, Process, eventually, node, turn};
+use crate::support::net::{
+    LONG, LONG_MS, Local, PROGRAM, Process, eventually, node, smt, text, turn,
+};
+use crate::support::preload;
+use crate::wallet_private::user::User;
+use serde_json::Value;
 use smt_api::error::ErrorKind;
 use smt_api::schema::WaitFor;
 use smt_api::stage::Stage;
 use smt_api::{methods, schema};
-use smt_client::send::{Patience, Progress, SendError, Sent};
-use smt_ledger::history::Fate;
-use smt_types::{ShardAddress, SignedPayment};
-use smt_wallet::remote::Remote;
-use smt_wallet::send::Sender;
+use smt_types::RequestId;
+use smt_types::{Canonical as _, ShardAddress, SignedPayment};
 use std::sync::Barrier;
+use std::time::UNIX_EPOCH;
 
-/// A wallet of its own, at one of the replicas.
-struct Wallet {
-    dir: tempfile::TempDir,
-    remote: Remote,
+/// Runs `wallet submit` in a wallet of its own, and returns its JSON output.
+fn submit(url: &str, signed: &SignedPayment) -> Value {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("signed"), hex::encode(signed.to_bytes())).unwrap();
+    let mut command = smt(&["wallet", "submit", "signed", "--json", "--wallet-dir", "wallet"]);
+    let output = command.args(["--rpc", url]).current_dir(&dir).output().unwrap();
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output)))
 }
 
-impl Wallet {
-    fn new(url: &str) -> Wallet {
-        let wallet = Wallet {
-            dir: tempfile::tempdir().unwrap(),
-            remote: Remote::new(Some(url.parse().unwrap())),
-        };
-        wallet.remote.network(wallet.dir.path(), None).unwrap();
-        wallet
-    }
-
-    /// `wallet submit`.
-    fn submit(&self, signed: &SignedPayment) -> Result<Sent, SendError> {
-        let network = self.remote.network(self.dir.path(), None).unwrap();
-        let sender = Sender::new(&self.remote, &network, signed.payment.payer.address());
-        sender.submit(signed, Patience::new(Progress::Final, LONG))
+/// Returns the kind of a failure that is proven, or `paid`, or else `open`.
+fn outcome(json: &Value) -> &str {
+    match json["kind"].as_str() {
+        None => "paid",
+        Some(kind) if json["final"] == true && json["retryable"] == false => kind,
+        Some(_) => "open",
     }
 }
 
-/// A key that is used in two wallets signs two payments at one seq. Whatever becomes of them, each
-/// wallet is shown it by the committee.
+/// A key that is used in two wallets signs two payments without an id at one seq. Whatever becomes
+/// of them, each wallet is shown it by the committee.
 #[test]
 fn committee_shows_what_took_a_seq() {
     let mut local = Local::start(1, 3, 300);
     let net = local.net.clone();
     let [alice, bob] = net.pair(ShardAddress::ROOT);
-    let wallets = [0, 1].map(|at: usize| Wallet::new(net.endpoints[at].client.url()));
     // Of two replicas neither payment gets two votes, unless one comes much earlier.
     local.stop(node(ShardAddress::ROOT, 2));
     let (mut kept, mut void) = (0, 0);
@@ -52,7 +48,7 @@ fn committee_shows_what_took_a_seq() {
         let start = Barrier::new(2);
         let pay = |at: usize| {
             start.wait();
-            wallets[at].submit(&both[at])
+            submit(net.endpoints[at].client.url(), &both[at])
         };
         let outcomes = std::thread::scope(|scope| {
             let running = [0, 1].map(|at| {
@@ -62,23 +58,25 @@ fn committee_shows_what_took_a_seq() {
             running.map(|wallet| wallet.join().unwrap())
         });
         let ids = both.each_ref().map(|signed| signed.payment.id());
-        match outcomes {
-            [
-                Err(SendError::Dead { fate: Fate::Void, .. }),
-                Err(SendError::Dead { fate: Fate::Void, .. }),
-            ] => {
+        match outcomes.each_ref().map(outcome) {
+            ["void", "void"] => {
                 let client = &net.endpoints[0].client;
                 let receipt =
                     client.call::<methods::GetReceipt>(&schema::ById { id: ids[0].into() });
                 assert!(receipt.unwrap_err().to_string().contains("void"));
                 void += 1;
             }
-            [Ok(sent), Err(SendError::Dead { fate: Fate::Payment(other), .. })]
-            | [Err(SendError::Dead { fate: Fate::Payment(other), .. }), Ok(sent)] => {
-                assert!(ids.contains(&other) && sent.entry.signed.payment.id() == other);
+            [first, second]
+                if [first, second].contains(&"paid") && [first, second].contains(&"seq_used") =>
+            {
+                let (winner, loser) = if first == "paid" { (0, 1) } else { (1, 0) };
+                assert_eq!(outcomes[winner]["id"], ids[winner].to_string());
+                assert!(
+                    outcomes[loser]["message"].as_str().unwrap().contains(&ids[winner].to_string())
+                );
                 kept += 1;
             }
-            other => panic!("seq {seq}: {other:?}"),
+            _ => panic!("seq {seq}: {outcomes:?}"),
         }
         // On a busy machine, one payment more often comes much earlier, so the test goes on until a
         // seq is void.
@@ -89,10 +87,8 @@ fn committee_shows_what_took_a_seq() {
     println!("{kept} kept, {void} void");
     assert!(void > 0, "no seq was passed without a payment");
     let late = net.sign(&alice, 0, &bob, 9);
-    assert!(matches!(
-        Wallet::new(net.endpoints[0].client.url()).submit(&late),
-        Err(SendError::Unshown { is_passed: true, .. } | SendError::Dead { .. })
-    ));
+    let late = submit(net.endpoints[0].client.url(), &late);
+    assert!(["seq_used", "void"].contains(&late["kind"].as_str().unwrap()), "{late}");
 }
 
 #[test]
@@ -132,8 +128,8 @@ fn a_void_payment_stays_void_after_a_restart_and_at_another_shard() {
         assert_eq!(found.stage, Stage::Void, "{}", endpoint.node);
         let again = endpoint.submit(&payment, WaitFor::Final, LONG_MS).unwrap_err();
         assert_eq!(again.kind(), Some(ErrorKind::SlotVoid), "{}: {again}", endpoint.node);
-        let shown = Wallet::new(endpoint.client.url()).submit(&payment);
-        assert!(matches!(shown, Err(SendError::Dead { fate: Fate::Void, .. })), "{shown:?}");
+        let shown = submit(endpoint.client.url(), &payment);
+        assert_eq!(outcome(&shown), "void", "{shown}");
     }
 }
 
@@ -166,4 +162,41 @@ fn network_that_was_started_afresh_is_another_one() {
         assert_eq!(text.contains("creates a new network at each start"), round == 1, "{text}");
         process.kill();
     }
+}
+
+/// A clock that is three days behind makes the same id as a right one three days before `submit`.
+#[test]
+fn a_wrong_clock_stops_neither_a_cold_key_nor_a_payment_nor_a_call() {
+    const DAY_S: i64 = 86_400;
+    let (local, library) = (Local::start(1, 3, 200), preload::compile("wrongclock"));
+    let (at, [alice, bob]) = (&local.net.endpoints[0], local.net.pair(ShardAddress::ROOT));
+    let user = User::with_seed(at.client.url(), &hex::encode(alice.key.seed()));
+    let age_days = |json: &Value| {
+        let id: RequestId = json["request_id"].as_str().unwrap().parse().unwrap();
+        let now_s = i64::try_from(UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap();
+        (now_s - i64::try_from(id.time_us() / 1_000_000).unwrap() + DAY_S / 2).div_euclid(DAY_S)
+    };
+    at.wait_epoch(2);
+    let terms = format!("KEY --to {} --amount 5", bob.text());
+    for (seq, days) in [(0, -3), (2, 3)] {
+        let with_clock = |mut command: std::process::Command| {
+            command.env("LD_PRELOAD", &library).env("WRONGCLOCK_S", (days * DAY_S).to_string());
+            let output = command.output().unwrap();
+            assert!(output.status.success(), "{days} days: {}", text(&output));
+            serde_json::from_slice::<Value>(&output.stdout).unwrap()
+        };
+        let signed = with_clock(user.command(&format!("sign {terms} --seq {seq} --out {seq}.hex")));
+        assert_eq!(age_days(&signed), -days);
+        assert_eq!(user.done(&format!("submit {seq}.hex"))["request_id"], signed["request_id"]);
+        let id = signed["request_id"].as_str().unwrap();
+        user.done(&format!("sign {terms} --id {id} --seq {} --out again-{seq}.hex", seq + 1));
+        assert_eq!(user.done(&format!("submit again-{seq}.hex"))["id"], signed["id"]);
+
+        let sent = with_clock(user.command(&format!("send {terms}")));
+        assert_eq!(age_days(&sent), (-days).min(0), "no id is older than a verified header");
+        let mut call = smt(&["object", "call", "table", "add", "n", "1", "--json"]);
+        call.args(["--rpc", &user.url, "--wallet-dir", "wallet"]).current_dir(&user.dir);
+        assert_eq!(age_days(&with_clock(call)), 0);
+    }
+    at.expect_account(&alice, local.net.start_balance - 20, 4);
 }

@@ -3,11 +3,12 @@
 use crate::support::net::LONG;
 use crate::support::paynode::{PayNode, payer};
 use crate::support::serve::serve;
-use smt_client::send::{Patience, Progress, Request};
+use smt_client::Stage;
 use smt_types::{Address, Amount, Canonical as _, Digest, NetworkId, Purpose, Seq};
+use smt_wallet::ids::Request;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
-use smt_wallet::send::Sender;
+use smt_wallet::send::{Sender, Terms};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -27,9 +28,10 @@ fn contact(
 fn pay(dir: &Path, node: &Arc<PayNode>, amount: u64) -> Seq {
     let remote = Remote::new(Some(serve(node).parse().unwrap()));
     let network = remote.network(dir, None).unwrap();
-    let request = Request::new(Address([9; 32]), Amount(amount), Vec::new());
-    let sender = Sender::new(&remote, &network, payer().public().address());
-    sender.send(&payer(), &request, Patience::new(Progress::Final, LONG)).unwrap().entry.seq()
+    let terms = Terms { payee: Address([9; 32]), amount: Some(Amount(amount)), memo: Vec::new() };
+    let sender = Sender::new(&remote, &network, payer().public().address(), LONG).unwrap();
+    let request = Request::named(smt_client::new_id());
+    Seq(sender.pay(&payer(), &request, &terms, |_| false, Stage::Final).unwrap().seq)
 }
 
 #[test]
@@ -43,7 +45,7 @@ fn another_genesis_of_the_same_number_is_refused_until_the_old_one_is_forgotten(
     let away = Network::forget(dir.path(), node.genesis.network).unwrap();
     assert!(away.join("pin.json").exists());
     assert_eq!(pay(dir.path(), &other, 5), Seq(0));
-    // A third network of another number has a journal of its own.
+    // A third network of another number has a directory of its own.
     assert_eq!(pay(dir.path(), &stand_in(8, 0), 5), Seq(0));
 }
 

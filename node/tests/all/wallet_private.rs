@@ -2,6 +2,7 @@
 //! from several wallets at once.
 
 mod expiry;
+mod ids;
 mod own_gas;
 pub mod proxy;
 mod search;
@@ -9,7 +10,7 @@ mod testnet;
 pub mod user;
 
 use crate::support::join::{Home, Network, Running, SEED};
-use crate::support::net::{LONG, Person, Process, Rng, copy, eventually, node, text, turn};
+use crate::support::net::{LONG, Person, Process, Rng, copy, eventually, node, turn};
 use proxy::Proxy;
 use search::{files_with, forms_of_amount, forms_of_bytes};
 use serde_json::{Value, json};
@@ -352,24 +353,6 @@ fn at_once<const N: usize>(users: [&User; N], line: &str) -> [Value; N] {
     })
 }
 
-/// Repeats a payment while the journal of the other kind cannot be read. Only a new payment needs
-/// that journal.
-fn resumes_beside_a_damaged_journal(user: &User, line: &str, key: &str, is_public: bool) {
-    let keys = files_with(&user.dir.path().join("wallet/networks"), &[b"/keys/".to_vec()]);
-    let other =
-        keys.iter().find(|file| file.iter().any(|part| part == "pool") == is_public).unwrap();
-    let name = if is_public { "keys" } else { "open" };
-    let (needed, aside) =
-        (other.parent().unwrap().with_file_name(name), user.dir.path().join("aside"));
-    std::fs::rename(&needed, &aside).unwrap();
-    std::fs::write(&needed, "damaged").unwrap();
-    assert_eq!(user.done(&format!("{line} --idempotency-key {key}"))["resumed"], true);
-    let new = user.command(&format!("{line} --idempotency-key new")).output().unwrap();
-    assert!(!new.status.success() && text(&new).contains(&format!("/{name}")), "{}", text(&new));
-    std::fs::remove_file(&needed).unwrap();
-    std::fs::rename(&aside, &needed).unwrap();
-}
-
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
@@ -398,7 +381,8 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     assert!(is_expected(1) || is_expected(2), "{funds:?}");
 
     let shield = format!("shield KEY --amount {} --timeout 120", NOTE + storage);
-    at_once([&alice, &alice], &format!("{shield} --idempotency-key first"));
+    let [first, order, other] = [(); 3].map(|()| smt_client::new_id());
+    at_once([&alice, &alice], &format!("{shield} --id {first}"));
     let fee = number(&at_once([&alice, &alice], &shield)[0]["fee"]);
     assert!(storage > 0 && gas > 0 && fee > 0);
     assert_eq!(alice.balance(), 3 * NOTE);
@@ -410,24 +394,21 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
             .fails(&send(3 * NOTE - 2 * transfer + 1), 1, "insufficient_funds")
             .contains("wallet shield")
     );
-    for paid in at_once([&alice, &alice], &format!("{} --idempotency-key order", send(2 * NOTE))) {
+    for paid in at_once([&alice, &alice], &format!("{} --id {order}", send(2 * NOTE))) {
         assert_eq!((&paid["transfers"], number(&paid["fee"])), (&json!(2), 2 * transfer));
     }
     let [public, unshield] =
         ["send", "unshield"].map(|verb| format!("{verb} KEY --to {} --amount 1", dev.account(2)));
-    alice.done(&format!("{public} --idempotency-key public"));
-    for (line, key) in [
-        (&send(1), "order"),
-        (&public, "order"),
-        (&shield, "order"),
-        (&send(1), "first"),
-        (&unshield, "public"),
+    alice.done(&format!("{public} --id {other}"));
+    for (line, id) in [
+        (&send(1), order),
+        (&public, order),
+        (&shield, order),
+        (&send(1), first),
+        (&unshield, other),
     ] {
-        alice.fails(&format!("{line} --idempotency-key {key}"), 1, "idempotency_mismatch");
+        alice.fails(&format!("{line} --id {id}"), 1, "id_mismatch");
     }
-    resumes_beside_a_damaged_journal(&alice, &shield, "first", true);
-    resumes_beside_a_damaged_journal(&alice, &public, "public", true);
-    resumes_beside_a_damaged_journal(&alice, &send(2 * NOTE), "order", false);
     at_once([&alice, &laptop], &send(NOTE / 4));
     assert_eq!(laptop.balance(), NOTE / 2 - 4 * transfer);
 
@@ -461,7 +442,8 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     bob.done(&shield);
     bob.done(&shield);
     alice.done(&send(7));
-    let all = format!("send KEY --to {} --amount all --idempotency-key all", alice.address());
+    let all =
+        format!("send KEY --to {} --amount all --id {}", alice.address(), smt_client::new_id());
     let paid = bob.done(&all);
     assert_eq!(
         (number(&paid["amount"]), number(&paid["left"]), bob.balance()),

@@ -33,9 +33,10 @@ import time
 from pathlib import Path
 
 import cbor2
-from smt_client import Connection, Key
+from smt_client import Connection, Key, new_id
 from smt_client.key import address_bytes, digest
 from smt_client.payment import Record, Terms
+from smt_client.request import parse_id
 
 from . import launcher
 from .launcher import HOST, TARGET, Failed, until
@@ -195,7 +196,7 @@ class Load:
                     key.public_key,
                     seq + at,
                     Terms(raw, amount, b""),
-                    chance.getrandbits(64),
+                    parse_id(new_id()),
                 )
                 for at, (_, raw, amount) in enumerate(chosen)
             ]
@@ -436,6 +437,9 @@ def ask_nodes(net, load, chance):
                 and receipt[:4] == b"hist"
                 and (paid.id, paid.payer, paid.payee, paid.amount) == (id, payer, payee, amount)
             )
+            asked = {"address": payer, "ids": [paid.request_id]}
+            [request] = launcher.call(url, "smt_getRequests", asked)["requests"]
+            assert connection.verify_receipt(bytes.fromhex(request["receipt"])).id == id
     check(True, "any node finds an old payment, and the Python client verifies its receipt")
     for address in [net.keys[0].address(PREFIX), *chance.sample(load.payees, 5)]:
         wanted, urls = (

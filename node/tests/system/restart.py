@@ -24,9 +24,10 @@ import threading
 import time
 from pathlib import Path
 
-from smt_client import Connection, Key, SmtError, Wallet
+from smt_client import Connection, Key, SharedObject, SmtError, Wallet, new_id, t
 from smt_client.key import address_bytes, address_text
 from smt_client.payment import Record, Terms
+from smt_client.request import id_at, parse_id
 
 from . import launcher
 from .launcher import HOST, ROOT, Failed, until
@@ -267,17 +268,18 @@ class Payer(threading.Thread):
             {},
         )
 
-    def sign(self, seq):
+    def sign(self, seq, id):
         payee, amount = random.choice(self.payees), random.randint(1, 1000)
         record = Record(
             self.net.number,
             self.key.public_key,
             seq,
             Terms(address_bytes(payee, PREFIX), amount, b""),
-            0,
+            parse_id(id),
         )
         return {
             "id": record.id.hex(),
+            "request_id": id,
             "payee": payee,
             "amount": amount,
             "bytes": (record.encode() + self.key.sign(record.id)).hex(),
@@ -297,7 +299,7 @@ class Payer(threading.Thread):
 
     def run(self):
         while not self.stops.is_set():
-            self.signed.append(payment := self.sign(len(self.signed)))
+            self.signed.append(payment := self.sign(len(self.signed), new_id()))
             while not (url := self.submit(payment)):
                 if self.stops.wait(0.1):
                     return
@@ -305,32 +307,28 @@ class Payer(threading.Thread):
                 self.receipts[payment["id"]] = receipt["receipt"]
 
 
-def pay_with_libraries(net, keys, name):
-    """Python and TypeScript each pay under an idempotency key. Returns "paid" or the kind of the
-    error for each."""
+def pay_with_libraries(net, keys, id):
+    """Python and TypeScript each pay under this id. Returns "paid" or the kind of the error for
+    each."""
     try:
         with Connection([net.url], genesis=net.hash) as connection:
-            python = (
-                Wallet(connection, keys[0], net.user.home / "python").pay(
-                    net.faucet, 7, idempotency_key=name
-                )
-                and "paid"
-            )
+            python = Wallet(connection, keys[0]).pay(net.faucet, 7, id=id).state
     except SmtError as error:
         python = error.kind
     script = ["node", "--experimental-websocket", Path(__file__).with_suffix(".mjs")]
-    return [
-        python,
-        launcher.run(
-            *script,
-            net.url,
-            net.hash,
-            keys[1].export(),
-            net.user.home / "typescript",
-            net.faucet,
-            name,
-        ),
-    ]
+    return [python, launcher.run(*script, net.url, net.hash, keys[1].export(), net.faucet, id)]
+
+
+def count(net, key, id):
+    """Adds 1 to a counter in the table of shard 0 under this id. Returns the answer or the kind of
+    the error, and then the counter's value."""
+    with Connection(net.urls["0"], genesis=net.hash) as connection:
+        table = SharedObject(connection, connection.info()["object"], key, own_gas=True)
+        try:
+            outcome = table.change(3, t.tuple(t.string, t.i64), ["n", 1], t.i64, id=id, timeout=15)
+        except SmtError as error:
+            outcome = error.kind
+        return outcome, table.ask(4, t.tuple(t.string), ["n"], t.option(t.string)).confirmed()
 
 
 def disks(stack, _):
@@ -354,8 +352,11 @@ def disks(stack, _):
         "[accounts]\n"
         + "".join(f"{key.address(PREFIX)} = {funds}\n" for key in keys + library_keys)
     )
+    with Connection(net.urls["0"], genesis=net.hash) as connection:
+        wallet = Wallet(connection, library_keys[0])
+        wallet.buy_gas(wallet.address(), 1000 * wallet.fee())
     check(
-        pay_with_libraries(net, library_keys, "first") == ["paid"] * 2,
+        pay_with_libraries(net, library_keys, old_id := new_id()) == ["paid"] * 2,
         "the libraries pay on the old network",
     )
     old_supply, fee = (
@@ -388,8 +389,11 @@ def disks(stack, _):
     for each in payers:
         each.stops.set()
         each.join()
+    # The new network inherits an id that is dated ahead, but not its payment.
+    call_id, called_at, rent = new_id(), time.monotonic(), id_at(time.time() + 3600)
+    check(count(net, library_keys[0], call_id) == (1, "1"), "a call with an id runs")
     sent = net.user.attempt(
-        f"smt-node wallet --rpc {net.urls['0'][0]} send --key-file payer.key --to {payee} --amount 77 --idempotency-key rent --json"
+        f"smt-node wallet --rpc {net.urls['0'][0]} send --key-file payer.key --to {payee} --amount 77 --id {rent} --json"
     )
     check(
         "warning: the payee's shard 1 has signed nothing" in sent.stderr,
@@ -432,6 +436,13 @@ def disks(stack, _):
     net.build(page)
     check(net.supply == old_supply and net.hash != old_hash, "the supply is unchanged")
     net.start(page, 3)
+    repeated = count(net, library_keys[0], call_id)
+    check(time.monotonic() - called_at < 300, "the call was repeated before its expiry")
+    check(
+        repeated in [(1, "1"), ("too_old", "1")],
+        f"the call neither runs again nor is said to have expired: {repeated}",
+    )
+    check(count(net, library_keys[0], new_id()) == (2, "2"), "a call with a new id runs")
 
     report = json.loads((net.ada.folder / "net/restart.json").read_text())
     shutil.copy(net.ada.folder / "net/restart.json", net.user.home)
@@ -495,20 +506,27 @@ def disks(stack, _):
     )
     check(not payers[0].submit(payers[0].signed[-2]), "a payment of the old network is refused")
     again = net.user.attempt(
-        f"smt-node wallet send --key-file payer.key --to {payee} --amount 77 --idempotency-key rent --json"
+        f"smt-node wallet send --key-file payer.key --to {payee} --amount 77 --id {rent} --json"
     )
     check(
-        "signed_before_restart" in again.stdout + again.stderr
+        (again.returncode, json.loads(again.stdout)["kind"]) == (3, "too_old")
         and net.account(payee) == accounts[payee],
         "a wallet does not repeat a payment of the old network",
     )
-    outcomes = [pay_with_libraries(net, library_keys, name) for name in ("first", "second")]
+    outcomes = [pay_with_libraries(net, library_keys, id) for id in (old_id, new_id())]
     check(
-        outcomes == [["signed_before_restart"] * 2, ["paid"] * 2],
+        outcomes == [["too_old"] * 2, ["paid"] * 2],
         f"nor do the libraries, which make new ones: {outcomes}",
     )
     check(
-        all(each.submit(each.sign(accounts[each.address][1])) for each in payers),
+        not any(
+            each.submit(each.sign(accounts[each.address][1], each.signed[0]["request_id"]))
+            for each in payers
+        ),
+        "replicas refuse an id that has paid on the old network",
+    )
+    check(
+        all(each.submit(each.sign(accounts[each.address][1], new_id())) for each in payers),
         "all keys pay again, also those of the dead shard",
     )
 

@@ -9,34 +9,46 @@
 //! | [`network`] | the genesis that the wallet has *pinned*, that is, stored as the only one for a network |
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
 //! | [`remote`] | a network's endpoints, behind one connection of [`smt_client`] |
-//! | [`send`] | sends payments over that connection, by the rules of [`smt_client::send`] |
+//! | [`ids`] | the request ids of commands that have not printed an answer |
+//! | [`send`], [`receipts`] | makes payments over that connection, and keeps their receipts |
 //! | `failure` | the exit code and the advice for each error |
 //!
 //! A secret never appears on the command line, in the environment or in a message. It is written to
 //! an unencrypted file only if the user asks for that.
 //!
-//! The rules for payments, the journal of signed payments, the failover and all verification come
-//! from [`smt_client`].
+//! The rules for payments, the failover and all verification come from [`smt_client`].
 //!
-//! The wallet's directory has `keys/<name>.json`, `networks.json`,
-//! `networks/<number>/{pin.json, genesis}` and `networks/<number>/<address>/…` (see
-//! [`smt_client::journal`]). Directories have mode 0700, files 0600.
+//! The wallet's directory has `keys/<name>.json`, `networks.json`, `open/<request id>` and
+//! `networks/<number>/{pin.json, genesis, receipts}`. Directories have mode 0700, files 0600.
 
 mod failure;
+pub mod ids;
 pub mod keyring;
 pub mod keystore;
 pub mod names;
 pub mod network;
 pub mod phrase;
+pub mod receipts;
 pub mod remote;
 pub mod secret;
 pub mod send;
 
-pub use failure::{IntoFailure, ReportedPayments};
+pub use failure::{IntoFailure, attempt_failure};
 
 use secret::Seed;
 use smt_types::Address;
 use smt_types::crypto::SecretKey;
+use std::path::PathBuf;
+
+/// Returns the default directory of the wallet: `SMT_WALLET_DIR`, or `smt/wallet` in the user's
+/// data directory. Returns `None` if the environment names neither.
+#[must_use]
+pub fn default_dir() -> Option<PathBuf> {
+    let set =
+        |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let data = set("XDG_DATA_HOME").or_else(|| set("HOME").map(|home| home.join(".local/share")));
+    set("SMT_WALLET_DIR").or_else(|| data.map(|data| data.join("smt/wallet")))
+}
 
 /// Returns the address of the account that `seed` controls.
 #[must_use]

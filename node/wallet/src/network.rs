@@ -1,7 +1,7 @@
 //! Stores and loads the genesis of each network that the wallet uses, and checks endpoints against
 //! it.
 //!
-//! Payments and the journal name a network only by a 32-bit number. If two networks had the same
+//! Payments name a network only by a 32-bit number. If two networks had the same
 //! number, a payment signed for one would also be valid in the other.
 //!
 //! So on first contact the wallet *pins* the network: it records the genesis hash for this number
@@ -9,22 +9,58 @@
 //! number but another genesis. [`smt_client::Network`] verifies receipts and proofs against the
 //! pinned genesis.
 
+use serde::{Deserialize, Serialize};
 use smt_api::schema::NodeInfo;
+use smt_api::wire::Hex32;
 use smt_base::durable;
-use smt_client::journal::folder::{Pin, network_dir};
-use smt_client::journal::{Journal, JournalError};
+use smt_base::version::{self, Version};
 use smt_ledger::{GenesisState, LedgerError};
 use smt_types::address::Hrp;
 use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
 use smt_types::{Address, Canonical, DecodeError, Digest, Genesis, NetworkId, NetworkKind};
 use std::io;
+use std::io::ErrorKind::{AlreadyExists, NotADirectory, NotFound};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
+
+/// The format version of everything in a network's directory. It is stored in the pin.
+const VERSION: u32 = 1;
+
+/// The maximum size of a pin's file, in bytes.
+const PIN_BYTES_MAX: usize = 4_096;
+
+/// The contents of `pin.json`, which ties a network's directory to one genesis.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Pin {
+    version: Version<VERSION>,
+    genesis_hash: Hex32,
+    /// The digest of the genesis file, which makes a stored copy cheap to check.
+    file_digest: Hex32,
+}
+
+impl Pin {
+    /// Reads the pin in a network's directory, or returns `None` if there is none.
+    fn read(dir: &Path) -> Result<Option<Pin>, NetworkError> {
+        let path = dir.join("pin.json");
+        let bytes = match durable::read(&path, PIN_BYTES_MAX) {
+            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => return Ok(None),
+            read => read.map_err(|source| file_error(&path, source))?,
+        };
+        version::check_json(&path, &bytes, VERSION)
+            .map_err(|error| NetworkError::Version(error.to_string()))?;
+        serde_json::from_slice(&bytes).map(Some).map_err(|error| damaged(&path, error))
+    }
+
+    fn hash(&self) -> Digest {
+        Digest(self.genesis_hash.0)
+    }
+}
 
 /// A network whose genesis is pinned.
 #[derive(Clone, Debug)]
 pub struct Network {
-    /// The network's directory in the wallet, with the pin, the genesis and the journals.
+    /// The network's directory in the wallet, with the pin, the genesis and the receipts.
     dir: PathBuf,
     verified: smt_client::Network,
     /// A message for the user, set only if the network has just been pinned.
@@ -103,9 +139,9 @@ pub enum NetworkError {
     /// The accounts in the genesis are invalid.
     #[error("the genesis is invalid")]
     State(#[from] LedgerError),
-    /// The network's pin cannot be read or written.
-    #[error(transparent)]
-    Pin(#[from] JournalError),
+    /// The network's directory has another format version.
+    #[error("{0}")]
+    Version(String),
     /// A stored file is damaged.
     #[error("{} is damaged: {reason}", path.display())]
     Damaged {
@@ -126,7 +162,7 @@ pub enum NetworkError {
 }
 
 /// Returns the advice for [`NetworkError::OtherGenesis`]. Forgetting a network also forgets its
-/// payments, so we suggest it only for a development network. For any other network, one endpoint's
+/// receipts, so we suggest it only for a development network. For any other network, one endpoint's
 /// claim is not enough reason to give up those records.
 fn advice(network: NetworkId, is_development: bool) -> String {
     if is_development {
@@ -187,7 +223,14 @@ impl Network {
             // A missing or damaged genesis file is safe to fetch again, because it is verified
             // against its hash.
             Err(NetworkError::Damaged { .. } | NetworkError::Unknown(_)) => {
-                pin_and_store(dir, network, found, fetch(found)?, wanted.is_some())
+                let network =
+                    Network::accept(dir, network, found, fetch(found)?, wanted.is_some())?;
+                // A command with `--id` needs no writable directory. It then checks the genesis
+                // anew each time.
+                match network.store() {
+                    Ok(()) | Err(NetworkError::File { .. }) => Ok(network),
+                    Err(error) => Err(error),
+                }
             }
             loaded => loaded,
         }
@@ -201,13 +244,10 @@ impl Network {
     pub fn pin(wallet_dir: &Path, hash: Digest, file: &[u8]) -> Result<Network, NetworkError> {
         let network =
             Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(GenesisError::from)?.network;
-        pin_and_store(
-            dir_for(wallet_dir, network, hash)?,
-            network,
-            hash,
-            read_genesis(file, Some(hash))?.0,
-            true,
-        )
+        let (dir, genesis) =
+            (dir_for(wallet_dir, network, hash)?, read_genesis(file, Some(hash))?.0);
+        let network = Network::accept(dir, network, hash, genesis, true)?;
+        network.store().map(|()| network)
     }
 
     /// Loads a network that the wallet has contacted before. Works offline.
@@ -228,11 +268,19 @@ impl Network {
             return Err(unknown());
         };
         for entry in entries.flatten() {
-            if matches!(Pin::read(&entry.path()), Ok(Some(pinned)) if pinned.hash == hash) {
+            if matches!(Pin::read(&entry.path()), Ok(Some(pinned)) if pinned.hash() == hash) {
                 return Network::load(&entry.path());
             }
         }
         Err(unknown())
+    }
+
+    /// Loads all pinned networks that are not damaged or forgotten. Works offline.
+    pub fn all(wallet_dir: &Path) -> impl Iterator<Item = Network> {
+        let entries =
+            std::fs::read_dir(wallet_dir.join("networks")).into_iter().flatten().flatten();
+        let dirs = entries.map(|entry| entry.path()).filter(|dir| dir.extension().is_none());
+        dirs.filter_map(|dir| Network::load(&dir).ok())
     }
 
     /// Moves all data about a network to another directory, and returns the new path. The network's
@@ -262,13 +310,13 @@ impl Network {
     /// Loads a pinned network from its directory. Checks the stored genesis against the file digest
     /// in the pin, which is cheaper than recomputing the genesis hash.
     fn load(dir: &Path) -> Result<Network, NetworkError> {
-        let Some(Pin { hash, file }) = Pin::read(dir)? else {
+        let Some(pin) = Pin::read(dir)? else {
             return Err(NetworkError::Unknown(format!("the network of {}", dir.display())));
         };
         let path = dir.join("genesis");
         let bytes = match durable::read(&path, MAX_GENESIS_BYTES) {
             Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            Err(error) if error.kind() == NotFound => {
                 return Err(NetworkError::Unknown(format!("the genesis in {}", path.display())));
             }
             Err(source) => return Err(file_error(&path, source)),
@@ -280,15 +328,50 @@ impl Network {
             })?;
         // Check everything but the committees' keys.
         genesis.check_shape()?;
-        if genesis.file_digest() != file {
+        if genesis.file_digest() != Digest(pin.file_digest.0) {
             return Err(damaged(&path, "its hash differs from the pinned one"));
         }
-        Ok(Network {
-            dir: dir.to_owned(),
-            // `stored_in` makes the client keep the hand-overs that it learns in `dir`.
-            verified: smt_client::Network::trusted(genesis, hash).stored_in(dir),
-            notice: None,
-        })
+        let verified = smt_client::Network::trusted(genesis, pin.hash());
+        Ok(Network { dir: dir.to_owned(), verified, notice: None })
+    }
+
+    /// Checks that `genesis`, whose hash is `hash`, belongs to `network` and may be pinned.
+    ///
+    /// `is_user_supplied` is true if the user obtained the hash or the file from a source other
+    /// than the endpoint. If it is false, only a development network can be newly pinned.
+    fn accept(
+        dir: PathBuf,
+        network: NetworkId,
+        hash: Digest,
+        genesis: Genesis,
+        is_user_supplied: bool,
+    ) -> Result<Network, NetworkError> {
+        if genesis.network != network {
+            return Err(NetworkError::Number { found: genesis.network, wanted: network });
+        }
+        let is_new = Pin::read(&dir)?.is_none();
+        let verified = smt_client::Network::trusted(genesis, hash);
+        if is_new && !is_user_supplied && !verified.is_development() {
+            return Err(NetworkError::Unnamed(network));
+        }
+        let notice = is_new.then(|| first_contact(&dir, network, hash, is_user_supplied));
+        Ok(Network { dir, verified, notice })
+    }
+
+    /// Writes the pin, unless there is one, and stores the genesis.
+    fn store(&self) -> Result<(), NetworkError> {
+        let (genesis_hash, file_digest) = (self.hash().into(), self.genesis().file_digest().into());
+        let pin = serde_json::json!(Pin { version: Version::default(), genesis_hash, file_digest })
+            .to_string();
+        let path = self.dir.join("pin.json");
+        match durable::make_dir(&self.dir).and_then(|()| durable::create(&path, pin.as_bytes())) {
+            Err(error) if error.kind() != AlreadyExists => return Err(file_error(&path, error)),
+            // Another process may be pinning the same number concurrently, so check whose pin won.
+            _ => dir_for(self.wallet_dir(), self.id(), self.hash())?,
+        };
+        let path = self.dir.join("genesis");
+        durable::replace(&path, &self.genesis().to_bytes())
+            .map_err(|error| file_error(&path, error))
     }
 
     /// Returns the network's number.
@@ -310,11 +393,15 @@ impl Network {
         self.genesis().limits.fee()
     }
 
-    /// Returns the directory that holds the network's journals, which record each account's signed
-    /// payments.
+    /// Returns the network's directory in the wallet.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
+    }
+
+    /// Returns the wallet's directory.
+    pub(crate) fn wallet_dir(&self) -> &Path {
+        self.dir.ancestors().nth(2).expect("a network's directory is `networks/<number>` in it")
     }
 
     /// Returns the prefix of the network's addresses (the human-readable part of Bech32).
@@ -328,22 +415,20 @@ impl Network {
     pub fn show(&self, address: &Address) -> String {
         address.to_bech32(self.hrp())
     }
+}
 
-    /// Opens the journal of the payments that `payer` has signed in this network.
-    #[must_use]
-    pub fn journal(&self, payer: Address) -> Journal {
-        Journal::open(&self.dir, self.id(), payer)
-    }
+/// Returns the directory of a network's data. It is named after the network's number, because that
+/// is all that a signature says about its network.
+fn network_dir(wallet_dir: &Path, network: NetworkId) -> PathBuf {
+    wallet_dir.join("networks").join(network.to_string())
 }
 
 /// Returns the directory of `network`. Fails if its number is pinned to a genesis hash other than
 /// `found`.
 fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathBuf, NetworkError> {
     let dir = network_dir(wallet_dir, network);
-    match Pin::read(&dir)? {
-        Some(Pin { hash: pinned, .. }) if pinned != found => {
-            Err(other_genesis(&dir, network, pinned, found))
-        }
+    match Pin::read(&dir)?.map(|pin| pin.hash()) {
+        Some(pinned) if pinned != found => Err(other_genesis(&dir, network, pinned, found)),
         _ => Ok(dir),
     }
 }
@@ -353,45 +438,10 @@ fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathB
 fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) -> NetworkError {
     let is_development = match Network::load(dir) {
         Ok(pinned) => pinned.genesis().is_development(),
-        // The library `smt-client` can pin a network without storing its genesis. Without the
-        // genesis, derive the kind of network from its number.
+        // Without the genesis, derive the kind of network from its number.
         Err(_) => NetworkKind::of_number(network) == NetworkKind::Development,
     };
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }
-}
-
-/// Checks that `genesis`, whose hash is `hash`, belongs to `network`, then pins the network and
-/// stores the genesis.
-///
-/// `is_user_supplied` is true if the user obtained the hash or the file from a source other than
-/// the endpoint. If it is false, only a development network can be newly pinned.
-fn pin_and_store(
-    dir: PathBuf,
-    network: NetworkId,
-    hash: Digest,
-    genesis: Genesis,
-    is_user_supplied: bool,
-) -> Result<Network, NetworkError> {
-    if genesis.network != network {
-        return Err(NetworkError::Number { found: genesis.network, wanted: network });
-    }
-    let is_new = Pin::read(&dir)?.is_none();
-    // `stored_in` makes the client keep the hand-overs that it learns in `dir`.
-    let verified = smt_client::Network::trusted(genesis, hash).stored_in(&dir);
-    if is_new && !is_user_supplied && !verified.is_development() {
-        return Err(NetworkError::Unnamed(network));
-    }
-    // `keep` writes the pin unless one exists. Another process may be pinning the same network
-    // concurrently, so check which pin was kept.
-    let pinned = Pin { hash, file: verified.genesis().file_digest() }.keep(&dir)?;
-    if pinned.hash != hash {
-        return Err(other_genesis(&dir, network, pinned.hash, hash));
-    }
-    let path = dir.join("genesis");
-    durable::replace(&path, &verified.genesis().to_bytes())
-        .map_err(|source| file_error(&path, source))?;
-    let notice = is_new.then(|| first_contact(&dir, network, hash, is_user_supplied));
-    Ok(Network { dir, verified, notice })
 }
 
 /// Returns the notice that tells the user about a newly pinned network.

@@ -15,15 +15,15 @@ use serde_json::{Value, json};
 use smt_api::client::DEFAULTS;
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
-    Account, ByAddress, Empty, Faucet, NetworkKind, NodeInfo, ObjectProofQuery, Readiness,
+    Account, ByAddress, ById, Empty, Faucet, NetworkKind, NodeInfo, ObjectProofQuery, Readiness,
     Submitted,
 };
 use smt_base::output::{Exit, Failure};
 use smt_client::blocking::block_on;
-use smt_client::send::{Patience, Progress, await_reply};
-use smt_client::{Connection, EndpointUrl, Error, Key, Payment, Round};
+use smt_client::{Connection, EndpointUrl, Error, Key, Payment};
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Digest, Genesis, PaymentId, SnapshotHeader};
+use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof};
+use smt_types::{Address, Canonical as _, Digest, Genesis, PaymentId, Slot, SnapshotHeader};
 use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -231,11 +231,25 @@ impl Remote {
         let query =
             ObjectProofQuery { object: network.show(object).into(), key: key.to_vec().into() };
         let reply = json!(self.call::<methods::GetObjectProof>(&query)?);
-        let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
-        // Verifying may take further requests, for hand-overs. A `Round` tries each endpoint for
-        // those.
-        let proven = block_on(network.object_value(&endpoint, object, key, &reply));
-        proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
+        // Verifying may take further requests, for hand-overs.
+        let connection = self.connection().map_err(Error::into_failure)?;
+        let proven = block_on(network.object_value(&connection, object, key, &reply));
+        proven.map_err(|error| refused(&error))
+    }
+
+    /// Fetches and verifies what has settled `slot`: a payment, or nothing. A node finds the slot
+    /// by the hash of a payment at it, `known`.
+    ///
+    /// # Errors
+    /// The node's error, or `proof_refused`.
+    pub fn fate(&self, network: &Network, slot: &Slot, known: PaymentId) -> Result<Fate, Failure> {
+        let reply = self.call::<methods::GetSeqProof>(&ById { id: known.into() })?;
+        let connection = self.connection().map_err(Error::into_failure)?;
+        let header = block_on(network.verify_header(&connection, &slot.payer, &json!(reply)));
+        let proof = SeqProof::from_bytes(&reply.proof.0, MAX_SEQ_PROOF_BYTES);
+        let (header, proof) =
+            (header.map_err(|error| refused(&error))?, proof.map_err(|error| refused(&error))?);
+        proof.verify(&header, slot).map_err(|error| refused(&error))
     }
 
     /// Waits for the reply of `object` to the payment `id`, which may be from any payer, and
@@ -250,17 +264,9 @@ impl Remote {
         object: Address,
         timeout: Duration,
     ) -> Result<Payment, Failure> {
-        let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
-        let payment = (id, smt_client::Address::new(network.hrp(), object));
-        // A `Round` fails over between the endpoints. The `Patience` is the stage to wait for, and
-        // the time after which to give up.
-        let reply = block_on(await_reply(
-            &endpoint,
-            network,
-            payment,
-            Patience::new(Progress::Credited, timeout),
-        ));
-        reply.map_err(Error::into_failure)
+        let connection = self.connection().map_err(Error::into_failure)?.with_timeout(timeout);
+        let object = smt_client::Address::new(network.hrp(), object);
+        block_on(connection.reply(id, object)).map_err(Error::into_failure)
     }
 
     /// Does the same as `call`, but returns the client library's error instead of a `Failure`.
@@ -299,6 +305,10 @@ impl Remote {
             |info: &Value| serde_json::from_value(info.clone()).is_ok_and(|info| is_wanted(&info));
         block_on(connection.prefer(is_wanted)).map(|unreachable| (connection.clone(), unreachable))
     }
+}
+
+fn refused(error: &dyn std::error::Error) -> Failure {
+    Failure::new(Exit::Failed, "proof_refused", error)
 }
 
 /// Resolves the network name `local`. Among the nodes at `urls` that belong to a development

@@ -1,141 +1,290 @@
-//! Sends payments for the wallet's commands.
+//! Makes payments for the wallet's commands.
 //!
-//! The async [`smt_client::send::Sender`] does the signing, journalling and retrying. This file
-//! wraps it in blocking calls, and prepares its errors for printing. Each call has a `Patience`,
-//! which is the stage that the payment should reach and the deadline for reaching it.
+//! [`smt_client::Wallet`] does the signing and retrying. This file wraps it in blocking calls with
+//! one deadline, keeps the receipts, and words the errors for the command line.
 
-use crate::failure::printable;
+use crate::IntoFailure as _;
+use crate::failure::attempt_failure;
+use crate::ids::{Once, Request};
 use crate::network::Network;
+use crate::receipts;
 use crate::remote::Remote;
-use futures::future::BoxFuture;
-use serde_json::Value;
+use smt_base::output::{Exit, Failure, one_line, say};
 use smt_client::blocking::block_on;
-use smt_client::endpoint::{Endpoint, Query};
-use smt_client::journal::{Entry, Journal};
-use smt_client::send::{Patience, Request, SendError, Sent};
-use smt_client::{Key, Round};
+use smt_client::{Connection, Error, Key, Payment, RequestStatus, Stage, State, Wallet};
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Amount, PaymentId, Seq, SignedPayment};
+use smt_types::payment::Intent;
+use smt_types::{Address, Amount, RequestId, SignedPayment};
+use std::time::{Duration, Instant};
 
-/// A journal entry for a payment that was unfinished, and the result of sending it again.
-pub type Finished = (Entry, Result<Sent, SendError>);
+/// How to learn whether a revoked id has paid.
+pub const SEARCH: &str = "search the column request_id of `smt-node archive export payments`, from \
+    your order up to the revocation. If the network was restarted in between, search the old network's \
+    export and restart.json too. Only if no other payment has this id, pay with --again or \
+    another --id";
 
-/// Sends the payments of one account in one network.
+/// Sends the payments of one account in one network, until a deadline.
 pub struct Sender<'a> {
-    remote: &'a Remote,
-    /// The network, whose genesis the wallet has verified and stored.
-    pub network: &'a Network,
-    /// The account's journal.
-    pub journal: Journal,
-    on_resend: fn(Seq, PaymentId),
+    connection: Connection,
+    network: &'a Network,
+    payer: Address,
+    started: Instant,
+    timeout: Duration,
+}
+
+/// What a payment pays.
+#[derive(Clone, Debug)]
+pub struct Terms {
+    /// The payee.
+    pub payee: Address,
+    /// The amount, or `None` for the whole balance less the fee.
+    pub amount: Option<Amount>,
+    /// A note to the payee, or a call of an object's method.
+    pub memo: Vec<u8>,
+}
+
+impl Terms {
+    /// Returns how the description of any payment of `amount` begins.
+    #[must_use]
+    pub fn start(amount: Option<Amount>) -> String {
+        format!("pay {} to ", amount.map_or("all".to_owned(), |amount| amount.to_string()))
+    }
+
+    /// Describes the terms in one line, which differs for any other terms.
+    #[must_use]
+    pub fn describe(&self, network: &Network) -> String {
+        let memo = match std::str::from_utf8(&self.memo) {
+            Ok("") => String::new(),
+            Ok(text) => format!("  {text:?}"),
+            Err(_) => format!("  0x{}", hex::encode(&self.memo)),
+        };
+        format!("{}{}{memo}", Terms::start(self.amount), network.show(&self.payee))
+    }
+
+    /// Returns whether a payment has these terms. The whole balance can have been any amount.
+    #[must_use]
+    pub fn are_met_by(&self, payment: &Payment) -> bool {
+        (payment.payee.raw(), &payment.memo) == (self.payee, &self.memo)
+            && self.amount.is_none_or(|amount| amount.0 == payment.amount)
+    }
 }
 
 impl<'a> Sender<'a> {
-    /// Creates a sender for the account `payer`, which uses the endpoints of `remote`.
-    #[must_use]
-    pub fn new(remote: &'a Remote, network: &'a Network, payer: Address) -> Sender<'a> {
-        Sender { remote, network, journal: network.journal(payer), on_resend: |_, _| {} }
-    }
-
-    /// Sets a callback that receives the seq and id of each earlier payment that is resent before a
-    /// new one.
-    #[must_use]
-    pub fn with_on_resend(self, on_resend: fn(Seq, PaymentId)) -> Sender<'a> {
-        Sender { on_resend, ..self }
-    }
-
-    /// Signs and sends a payment. If an earlier command has already signed a payment for the same
-    /// request, this resumes that payment instead.
+    /// Creates a sender for the account `payer`, whose calls together take at most `timeout`.
     ///
     /// # Errors
-    /// [`SendError`]; the variants say whether something was signed.
-    pub fn send(
+    /// No endpoint answers.
+    pub fn new(
+        remote: &Remote,
+        network: &'a Network,
+        payer: Address,
+        timeout: Duration,
+    ) -> Result<Sender<'a>, Failure> {
+        let connection = remote.connection().map_err(Error::into_failure)?;
+        Ok(Sender { connection, network, payer, started: Instant::now(), timeout })
+    }
+
+    /// Returns the time until the deadline.
+    #[must_use]
+    pub fn left(&self) -> Duration {
+        self.timeout.saturating_sub(self.started.elapsed())
+    }
+
+    /// Chooses the id for the payment that `terms` describes, as [`Request::begin`] does, and
+    /// prints it.
+    ///
+    /// # Errors
+    /// As [`Request::begin`].
+    pub fn begin(&self, terms: String, once: &Once) -> Result<Request, Failure> {
+        let new_id = || block_on(self.connection.new_id(self.address(self.payer)));
+        let request = Request::begin(self.network, &self.payer, terms, once, new_id)?;
+        say(&format!("id {}", request.id));
+        Ok(request)
+    }
+
+    /// Returns the account's balance less the fee, according to the endpoint.
+    ///
+    /// # Errors
+    /// No endpoint answers.
+    pub fn payable(&self, key: &SecretKey) -> Result<Amount, Failure> {
+        block_on(self.wallet(key).payable()).map(Amount).map_err(Error::into_failure)
+    }
+
+    /// Returns whether the endpoint says that no payment has used `id`.
+    ///
+    /// # Errors
+    /// No endpoint answers.
+    pub fn is_unused(&self, id: RequestId) -> Result<bool, Failure> {
+        let found = block_on(self.connection().requests(self.address(self.payer), &[id]));
+        Ok(matches!(found.map_err(Error::into_failure)?.statuses[..], [RequestStatus::Unused]))
+    }
+
+    /// Pays under the request's id, and waits for the stage `wait`. If the id has already paid, and
+    /// `is_same` accepts that payment, then that payment is the result.
+    ///
+    /// # Errors
+    /// A failure for [`failed`].
+    pub fn pay(
         &self,
         key: &SecretKey,
         request: &Request,
-        patience: Patience,
-    ) -> Result<Sent, SendError> {
-        block_on(self.async_sender(&self.endpoint()?).send(
-            &Key::from(key.clone()),
-            request,
-            patience,
-        ))
-    }
-
-    /// Returns the largest amount that `payer` can pay after the fee, once its balance is proven.
-    ///
-    /// # Errors
-    /// [`SendError`]. Nothing is signed.
-    pub fn payable(&self, payer: &Address, patience: Patience) -> Result<Amount, SendError> {
-        block_on(self.async_sender(&self.endpoint()?).payable(payer, patience))
-    }
-
-    /// Records and sends a payment that was signed earlier, by this wallet or another one.
-    ///
-    /// # Errors
-    /// [`SendError`].
-    pub fn submit(&self, signed: &SignedPayment, patience: Patience) -> Result<Sent, SendError> {
-        block_on(self.async_sender(&self.endpoint()?).submit(signed, patience))
-    }
-
-    /// Resends all unfinished payments in the journal that no other process is sending.
-    ///
-    /// # Errors
-    /// [`SendError::Journal`].
-    pub fn finish(&self, patience: Patience) -> Result<Vec<Finished>, SendError> {
-        block_on(self.async_sender(&self.endpoint()?).finish(patience))
-    }
-
-    /// Connects if necessary, and returns an `Endpoint` for one call of the async sender. Its
-    /// `Round` fails over between the network's nodes, and gives up once all have been tried.
-    fn endpoint(&self) -> Result<Printable, SendError> {
-        let connection =
-            self.remote.connection().map_err(|error| SendError::Call(printable(error)))?;
-        Ok(Printable(Round::new(&connection)))
-    }
-
-    /// Builds the client library's async sender for this account.
-    fn async_sender<'b>(&'b self, endpoint: &'b Printable) -> smt_client::send::Sender<'b> {
-        let Sender { network, journal, on_resend, .. } = self;
-        smt_client::send::Sender { endpoint, network, journal: journal.clone(), on_resend }
-    }
-}
-
-/// An endpoint whose errors are reduced to one line, so that a command can print them.
-struct Printable(Round);
-
-impl Endpoint for Printable {
-    /// Sends `query` to the current node, and prepares any error for printing.
-    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
-        Box::pin(async move {
-            let mut reply = self.0.ask(query).await.map_err(printable);
-            // The error `not_a_node` means that the reply was not a node's. A proxy may send its
-            // own error page even though it has forwarded the payment, so treat that error as
-            // retryable.
-            if let (Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..), Err(error)) =
-                (query, &mut reply)
-            {
-                error.retryable |= error.is(&["not_a_node"]);
+        terms: &Terms,
+        is_same: impl Fn(&Payment) -> bool,
+        wait: Stage,
+    ) -> Result<Payment, Failure> {
+        // A kept receipt still answers when the replicas have forgotten the id.
+        let kept =
+            || receipts::of_payer(self.network, &self.payer, Some(request.id)).find(&is_same);
+        let mut earlier = match (!request.is_new).then(kept).flatten() {
+            Some(kept) => kept,
+            None => {
+                // An earlier attempt may have emptied the account. Ask for 1 then, so that the
+                // library looks the id up before it finds that the funds are lacking.
+                let all = || self.payable(key).map(|amount| amount.max(Amount(1)));
+                let (payee, amount) =
+                    (self.address(terms.payee), terms.amount.map_or_else(all, Ok)?);
+                let wallet = self.wallet(key);
+                match block_on(wallet.pay(payee, amount.0, &terms.memo, request.id, Stage::Final)) {
+                    Ok(paid) => return self.reach(paid, wait),
+                    Err(Error { kind, payment: Some(paid), .. })
+                        if kind == "id_mismatch" && is_same(&paid) =>
+                    {
+                        *paid
+                    }
+                    Err(error) => return Err(failure(error)),
+                }
             }
-            reply
-        })
+        };
+        earlier.replayed = !request.is_new;
+        self.reach(earlier, wait)
     }
 
-    /// Switches to another node after an unusable answer. Returns whether a retry is worthwhile.
-    fn fail_over(&self) -> bool {
-        self.0.fail_over()
+    /// Cancels or revokes an id, as `intent` says. Returns the payment that has used it.
+    ///
+    /// # Errors
+    /// A failure for [`failed`].
+    pub fn end(&self, key: &SecretKey, id: RequestId, intent: Intent) -> Result<Payment, Failure> {
+        let wallet = self.wallet(key);
+        let used = if intent == Intent::Revoke {
+            block_on(wallet.revoke(id))
+        } else {
+            block_on(wallet.cancel(id))
+        };
+        self.reach(used.map_err(failure)?, Stage::Final)
+    }
+
+    /// Looks up the id of a payment that was signed offline, submits the payment unless its id is
+    /// used, and waits for the stage `wait`.
+    ///
+    /// # Errors
+    /// A failure for [`failed`].
+    pub fn submit(&self, signed: &SignedPayment, wait: Stage) -> Result<Payment, Failure> {
+        let used = match receipts::by_hash(self.network, signed.payment.id()) {
+            Some(mut kept) => {
+                kept.replayed = true;
+                kept
+            }
+            None => block_on(self.connection().submit(signed)).map_err(failure)?,
+        };
+        self.reach(used, wait)
+    }
+
+    /// Keeps a final payment's receipt, and waits for a later stage if it has moved money.
+    fn reach(&self, payment: Payment, wait: Stage) -> Result<Payment, Failure> {
+        receipts::keep(self.network, &payment);
+        let wait = if payment.state == State::Paid { wait } else { Stage::Final };
+        let reached = block_on(self.connection().reach(payment, wait));
+        reached.map_err(|error| failure(error).with("signed", true))
+    }
+
+    fn connection(&self) -> Connection {
+        self.connection.with_timeout(self.left())
+    }
+
+    fn wallet(&self, key: &SecretKey) -> Wallet {
+        Wallet::new(&self.connection(), &Key::from(key.clone()))
+    }
+
+    fn address(&self, address: Address) -> smt_client::Address {
+        smt_client::Address::new(self.network.hrp(), address)
     }
 }
 
-/// Returns a line to append to a payment's report, which explains that an earlier command has made
-/// the payment. The line begins with a line feed. The result is empty unless `is_resumed` is set.
+/// Ends a command whose payment has failed, as [`Request::failed`] does, with advice on how to give
+/// the payment up.
 #[must_use]
-pub fn resumed(is_resumed: bool, has_idempotency_key: bool) -> &'static str {
-    match (is_resumed, has_idempotency_key) {
-        (true, false) => "\nthis continued an earlier command; to pay again, repeat the command",
-        (true, true) => {
-            "\nan earlier command with this idempotency key has signed it; nothing more was paid"
+pub fn failed(request: Request, failure: Failure) -> Failure {
+    let id = request.id;
+    let advice = advice(&failure, &format!("wallet cancel {id}"), &format!("wallet revoke {id}"));
+    request.failed(failure, &advice)
+}
+
+/// Tells the user what to do about a payment that is not settled, apart from repeating it. `cancel`
+/// and `revoke` are the commands that do this to its id.
+#[must_use]
+pub fn advice(failure: &Failure, cancel: &str, revoke: &str) -> String {
+    match failure.kind.as_str() {
+        _ if failure.fields.contains_key("paid") => "It will not pay a second time".to_owned(),
+        "too_old" => format!(
+            "Another node may remember it. If none does, run `smt-node {revoke}`, and then {SEARCH}"
+        ),
+        "revoked" => {
+            format!("It can never pay again. To learn whether it has paid before, {SEARCH}")
         }
+        _ => format!("To give it up: smt-node {cancel}"),
+    }
+}
+
+/// Words the error of a payment for the command line, whose advice differs from the library's.
+fn failure(error: Error) -> Failure {
+    let (used, is_refused) = (error.payment.clone(), error.refused && error.is_final);
+    let text = match (error.kind.as_str(), &used) {
+        _ if is_refused => Some(format!(
+            "the object has refused the payment, so the amount comes back: {}",
+            one_line(&error.message)
+        )),
+        ("id_mismatch", Some(other)) => Some(format!(
+            "the id has paid {} to {} with other terms, so this payment can never happen",
+            other.amount, other.payee
+        )),
+        ("cancelled", Some(_)) => Some("the id is cancelled, so it can never pay".to_owned()),
+        ("revoked", Some(_)) => Some("the id is revoked".to_owned()),
+        ("too_old", _) => Some(
+            "the node says that the replicas have forgotten ids of that time, or have deleted the \
+             receipt. If the id is new, the clock that made it is behind"
+                .to_owned(),
+        ),
+        ("insufficient_funds", _) => {
+            Some("the node says that the balance is too low, counting the fee".to_owned())
+        }
+        _ => None,
+    };
+    let mut failure = attempt_failure(error);
+    if let Some(text) = text {
+        failure.fields.remove("message");
+        (failure.message, failure.exit) = (text, Exit::Failed);
+    }
+    let Some(used) = used else { return failure };
+    let failure = failure.with("id", &*used.id).with("seq", used.seq.to_string());
+    match used.state {
+        _ if is_refused => {
+            failure.with("paid", false).with("reply_receipt", used.reply_receipt.map(hex::encode))
+        }
+        // An object may still refuse a final payment, so until it replies `paid` is null.
+        State::Paid if failure.kind != "id_mismatch" => {
+            failure.with("paid", (!used.payee.raw().is_object()).then_some(true))
+        }
+        _ => failure,
+    }
+}
+
+/// Returns the line that explains that an earlier command has made a payment, or nothing. The line
+/// begins with a line feed.
+#[must_use]
+pub fn resumed(is_resumed: bool, is_named: bool) -> &'static str {
+    match (is_resumed, is_named) {
+        (true, false) => "\nthis continued an earlier command; to pay again, repeat the command",
+        (true, true) => "\nan earlier command with this id has paid it; nothing more was paid",
         (false, _) => "",
     }
 }

@@ -168,6 +168,12 @@ impl Array {
         Self { object: self.object.with_timeout(timeout) }
     }
 
+    /// The same client, for one call with this request id. That call runs at most once.
+    #[must_use]
+    pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {
+        Self { object: self.object.with_id(id) }
+    }
+
     /// Creates an object of a published program, owned by the signer.
     pub async fn create_object(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address, near_: bool) -> smt_client::Result<Self> {
         connection.create_with(program, signer, &[&program_.to_owned(), &cls_, &near_]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
@@ -214,8 +220,8 @@ impl Array {
         self.object.change(7, &[])
     }
 
-    pub fn change_paying_(&self, pay_: u64, idempotency_key_: PayingOptions, pay: smt_client::Pay) -> smt_client::Call<CreateOptions> {
-        self.object.change_paying(42, &[&pay_, &idempotency_key_], pay)
+    pub fn change_paying_(&self, pay_: u64, idempotency_key: PayingOptions, pay: u64) -> smt_client::Call<CreateOptions> {
+        self.object.change_paying(42, &[&pay_, &idempotency_key], pay)
     }
 
     /// >>> injected()
@@ -294,6 +300,12 @@ pub mod blocking {
             Self { object: self.object.with_timeout(timeout) }
         }
 
+        /// The same client, for one call with this request id. That call runs at most once.
+        #[must_use]
+        pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {
+            Self { object: self.object.with_id(id) }
+        }
+
         /// Creates an object of a published program, owned by the signer.
         pub fn create_object(connection: &smt_client::blocking::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address, near_: bool) -> smt_client::Result<Self> {
             connection.create_with(program, signer, &[&program_.to_owned(), &cls_, &near_]).map(|address| Self::new(connection, address, Option::Some(signer)))
@@ -340,8 +352,8 @@ pub mod blocking {
             self.object.change(7, &[])
         }
 
-        pub fn change_paying_(&self, pay_: u64, idempotency_key_: PayingOptions, pay: smt_client::Pay) -> smt_client::Result<CreateOptions> {
-            self.object.change_paying(42, &[&pay_, &idempotency_key_], pay)
+        pub fn change_paying_(&self, pay_: u64, idempotency_key: PayingOptions, pay: u64) -> smt_client::Result<CreateOptions> {
+            self.object.change_paying(42, &[&pay_, &idempotency_key], pay)
         }
 
         /// >>> injected()

@@ -1,5 +1,5 @@
 // The client of Array_, made by `smt-node object client`. Do not edit.
-import { type Address, type Answer, type Connection, type CreateOptions, type ObjectEvent, type PayingOptions, Presence, SharedObject, type Signer, type Stream, t, type WaitOptions } from "./smt-client/index.js";
+import { type Address, type Answer, type CallOptions, type Connection, type CreateOptions, type ObjectEvent, type PayingOptions, Presence, SharedObject, type Signer, type Stream, t, type WaitOptions } from "./smt-client/index.js";
 
 export interface CreateOptions_ {
 }
@@ -84,10 +84,10 @@ export interface Promise_ {
 }
 const Promise_ = () => t.record<Promise_>({ proto: t.f64, class: String() });
 
-export interface Promise_36 {
+export interface Promise_37 {
   isSet: boolean;
 }
-const Promise_36 = () => t.record<Promise_36>({ isSet: t.bool });
+const Promise_37 = () => t.record<Promise_37>({ isSet: t.bool });
 
 export interface Event {
   value: Address | null;
@@ -103,7 +103,7 @@ export class Array_ extends SharedObject {
     return new Array_(connection, await connection.createWith(program, signer, t.tuple(t.string, t.address, t.bool), [program_, cls_, near_], options), signer);
   }
 
-  create(options?: WaitOptions): Promise<void> {
+  create(options?: CallOptions): Promise<void> {
     return this.change(40, t.tuple(), [], t.unit, options);
   }
 
@@ -116,11 +116,11 @@ export class Array_ extends SharedObject {
     return this.ask(1, t.tuple(), [], t.i32, options);
   }
 
-  add(t_: number, options?: WaitOptions): Promise<number> {
+  add(t_: number, options?: CallOptions): Promise<number> {
     return this.change(2, t.tuple(t.i32), [t_], t.i32, options);
   }
 
-  change_(options?: WaitOptions): Promise<void> {
+  change_(options?: CallOptions): Promise<void> {
     return this.change(3, t.tuple(), [], t.unit, options);
   }
 
@@ -132,11 +132,11 @@ export class Array_ extends SharedObject {
     return this.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64), options);
   }
 
-  setName(new_: string, new_70: string, options?: WaitOptions): Promise<void> {
-    return this.change(6, t.tuple(t.string, t.string), [new_, new_70], t.unit, options);
+  setName(new_: string, new_71: string, options?: CallOptions): Promise<void> {
+    return this.change(6, t.tuple(t.string, t.string), [new_, new_71], t.unit, options);
   }
 
-  setName_(options?: WaitOptions): Promise<void> {
+  setName_(options?: CallOptions): Promise<void> {
     return this.change(7, t.tuple(), [], t.unit, options);
   }
 
@@ -145,17 +145,17 @@ export class Array_ extends SharedObject {
   }
 
   /** >>> injected() */
-  toJSON_(options?: WaitOptions): Promise<[]> {
+  toJSON_(options?: CallOptions): Promise<[]> {
     return this.change(10, t.tuple(), [], t.tuple(), options);
   }
 
   /** ``` injected!(); ``` */
-  del(options?: WaitOptions): Promise<[Uint8Array]> {
+  del(options?: CallOptions): Promise<[Uint8Array]> {
     return this.change(11, t.tuple(), [], t.tuple(t.bytes), options);
   }
 
   /** &#64;ts-expect-error <script> */
-  clone(options?: WaitOptions): Promise<Ok> {
+  clone(options?: CallOptions): Promise<Ok> {
     return this.change(12, t.tuple(), [], Ok(), options);
   }
 
@@ -168,8 +168,8 @@ export class Array_ extends SharedObject {
     return this.ask(30, t.tuple(t.set(Set_()), t.map(t.tuple(t.byteArray(0), Dict()), Map_()), t.list(Uint8Array_(), 33)), [set, dict, array], Shared(), options);
   }
 
-  delete(Promise_88: Array<Promise_>, other: Promise_36, options?: WaitOptions): Promise<String | null> {
-    return this.change(8, t.tuple(t.list(Promise_()), Promise_36()), [Promise_88, other], t.option(String()), options);
+  delete(Promise_89: Array<Promise_>, other: Promise_37, options?: CallOptions): Promise<String | null> {
+    return this.change(8, t.tuple(t.list(Promise_()), Promise_37()), [Promise_89, other], t.option(String()), options);
   }
 
   /** The new total. * / """ injected() */

@@ -81,8 +81,8 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
     let mut types = Types { rules, names: Names::new(rules.types), declared: Vec::new() };
     let name = types.names.reserve(pascal(&of.name));
     let mut names = Names::new(&format!("{} {}", rules.members, rules.methods));
-    // The generators add these parameters to a *payable* method, whose calls can carry money.
-    let paying = format!("{} pay idempotency_key idempotency_period", rules.parameters);
+    // The generators add this parameter to a *payable* method, whose calls can carry money.
+    let paying = format!("{} pay", rules.parameters);
     let method = |method: &Method| Method {
         name: names.reserve((rules.spell)(&method.name)),
         text: line(&method.text),

@@ -27,7 +27,7 @@ pub(super) const RULES: Rules = Rules {
               raise return self smt_client str try while with yield",
     methods: "ask change change_paying events object_address operations proof_of simulate \
               simulate_change",
-    parameters: "t timeout",
+    parameters: "id t timeout",
     tuples: 0..=usize::MAX,
     takes_any_key: false,
 };
@@ -46,11 +46,7 @@ from smt_client import Address, Answer, SharedObject, t
 
 /// The code fragments for a payable method: the library function to call, the extra keyword
 /// parameters, and the arguments that pass them on.
-const PAYING: (&str, &str, &str) = (
-    "change_paying",
-    "pay: int = 0, idempotency_key: str | None = None, idempotency_period: float | None = None, ",
-    "pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, ",
-);
+const PAYING: (&str, &str, &str) = ("change_paying", "pay: int = 0, ", "pay=pay, ");
 
 /// The code fragments in which the blocking class differs from the asyncio class.
 struct Flavour {
@@ -127,11 +123,12 @@ fn method(
     } else {
         let (verb, options, passed) = if *payable { PAYING } else { ("change", "", "") };
         let head = format!(
-            "{def} {name}(self{parameters}, *, {options}timeout: float | None = None) -> {returns}"
+            "{def} {name}(self{parameters}, *, {options}id: str | None = None, \
+             timeout: float | None = None) -> {returns}"
         );
         format!(
             "\n    {head}:\n{text}        return {wait}self.{verb}({call}, \
-             {passed}timeout=timeout)\n"
+             {passed}id=id, timeout=timeout)\n"
         )
     }
 }

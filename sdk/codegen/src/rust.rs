@@ -26,7 +26,7 @@ pub(super) const RULES: Rules = Rules {
     // These names are reserved, because a program's method with such a name would shadow a built-in
     // method of the client.
     methods: "ask change change_paying clone deref into new object_address operations simulate \
-              to_owned with_timeout",
+              to_owned with_id with_timeout",
     parameters: "",
     tuples: 1..=12,
     takes_any_key: false,
@@ -101,6 +101,12 @@ impl {name} {{
     pub fn with_timeout(&self, timeout: std::time::Duration) -> Self {{
         Self {{ object: self.object.with_timeout(timeout) }}
     }}
+
+    /// The same client, for one call with this request id. That call runs at most once.
+    #[must_use]
+    pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {{
+        Self {{ object: self.object.with_id(id) }}
+    }}
 {create}{presence}{methods}{events}}}
 "
     )
@@ -119,11 +125,8 @@ fn method(
         (_, false) => ("smt_client::Result".into(), "change"),
     };
     let (parameters, values) = parameters_and_values(arguments);
-    let (verb, pay, paid) = if *payable {
-        ("change_paying", ", pay: smt_client::Pay", ", pay")
-    } else {
-        (verb, "", "")
-    };
+    let (verb, pay, paid) =
+        if *payable { ("change_paying", ", pay: u64", ", pay") } else { (verb, "", "") };
     format!(
         "\n{}    pub fn {name}(&self{parameters}{pay}) -> {answer}<{}> {{\n        \
          self.object.{verb}({id}, &[{values}]{paid})\n    }}\n",

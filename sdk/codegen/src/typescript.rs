@@ -20,8 +20,8 @@ use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 /// the description.
 pub(super) const RULES: Rules = Rules {
     spell: camel,
-    types: "Address Answer Array Connection CreateOptions Map Object ObjectEvent PayingOptions \
-            Presence Promise Set SharedObject Signer Stream Uint8Array WaitOptions",
+    types: "Address Answer Array CallOptions Connection CreateOptions Map Object ObjectEvent \
+            PayingOptions Presence Promise Set SharedObject Signer Stream Uint8Array WaitOptions",
     cases: "",
     members: "",
     // The last five names are reserved because JavaScript calls such methods implicitly.
@@ -50,9 +50,11 @@ pub(super) fn write(
         + &map_join(events, "", event_code)
         + &types;
     // Import only what the code uses, because strict projects refuse unused imports.
+    let has_getter = methods.iter().any(|method| method.kind == MethodKind::Getter);
     let imports = [
         ("type Address", code.contains("t.address")),
-        ("type Answer", methods.iter().any(|method| method.kind == MethodKind::Getter)),
+        ("type Answer", has_getter),
+        ("type CallOptions", code.contains("options?: CallOptions")),
         ("type Connection", true),
         ("type CreateOptions", true),
         ("type ObjectEvent", !events.is_empty()),
@@ -62,7 +64,7 @@ pub(super) fn write(
         ("type Signer", true),
         ("type Stream", !events.is_empty()),
         ("t", true),
-        ("type WaitOptions", methods.iter().any(|method| !method.payable)),
+        ("type WaitOptions", has_getter),
     ];
     let methods = methods.iter().map(|method| comment(&method.text, "  ") + &method_code(method));
     let events = events.iter().map(|event| comment(&event.text, "  ") + &event_code(event));
@@ -83,7 +85,7 @@ pub(super) fn write(
 fn method_code(Method { id, name, kind, arguments, returns, payable, .. }: &Method) -> String {
     let (answer, verb, options) = match (kind, payable) {
         (MethodKind::Getter, _) => ("Answer", "ask", "WaitOptions"),
-        (_, false) => ("Promise", "change", "WaitOptions"),
+        (_, false) => ("Promise", "change", "CallOptions"),
         (_, true) => ("Promise", "changePaying", "PayingOptions"),
     };
     format!(

@@ -17,7 +17,7 @@ import sys
 import time
 from pathlib import Path
 
-from smt_client import Connection, Key, Payment, SmtError, Wallet
+from smt_client import Connection, Key, Payment, SmtError, Wallet, new_id
 
 PRICES = {"tea": 250, "cake": 400}
 REFUND = b"refund"
@@ -34,6 +34,7 @@ def open_books(folder: Path) -> sqlite3.Connection:
     books.execute(
         "CREATE TABLE IF NOT EXISTS orders (name PRIMARY KEY, item, price, memo UNIQUE, payment, receipt)"
     )
+    books.execute("CREATE TABLE IF NOT EXISTS refunds (payment PRIMARY KEY, id)")
     return books
 
 
@@ -59,7 +60,7 @@ def follow_payments(books: sqlite3.Connection, wallet: Wallet) -> None:
     # it.
     for payment in wallet.incoming(after=cursor):
         if not pays_order(books, payment):
-            refund(wallet, payment)
+            refund(books, wallet, payment)
         books.execute("UPDATE shop SET cursor = ?", (payment.cursor,))
 
 
@@ -77,17 +78,20 @@ def pays_order(books: sqlite3.Connection, payment: Payment) -> bool:
     )
 
 
-def refund(wallet: Wallet, payment: Payment) -> None:
+def refund(books: sqlite3.Connection, wallet: Wallet, payment: Payment) -> None:
     # The payer bears the fee, or small payments could drain the shop. A refund is not refunded, or
     # two shops would never stop.
     amount = payment.amount - wallet.fee()
-    while amount > 0 and payment.memo != REFUND:
+    if amount <= 0 or payment.memo == REFUND:
+        return
+    # The refund gets its id before its first attempt, and keeps it after a restart.
+    books.execute("INSERT OR IGNORE INTO refunds VALUES (?, ?)", (payment.id, new_id()))
+    (id,) = books.execute("SELECT id FROM refunds WHERE payment = ?", (payment.id,)).fetchone()
+    while True:
         try:
             # The payer may be an object. Its refusal must not stop the shop, so we do not wait for
             # its outcome.
-            wallet.pay(
-                payment.payer, amount, REFUND, "final", idempotency_key=f"refund {payment.id}"
-            )
+            wallet.pay(payment.payer, amount, REFUND, "final", id=id)
             return
         except SmtError as error:
             # Money from another shard is final a moment before it can be spent.
@@ -115,7 +119,7 @@ def main(arguments: list[str]) -> None:
         "--data",
         type=Path,
         default="shop-data",
-        help="folder of the shop's key, orders and journal",
+        help="folder of the shop's key, orders and refunds",
     )
     parser.add_argument(
         "--rpc", default="ws://127.0.0.1:9100", help="endpoints, separated by commas"
@@ -139,7 +143,7 @@ def main(arguments: list[str]) -> None:
     books = open_books(options.data)
     key = Key(*books.execute("SELECT secret FROM shop").fetchone())
     with Connection(options.rpc.split(","), genesis=options.genesis) as connection:
-        wallet = Wallet(connection, key, options.data / "journal")
+        wallet = Wallet(connection, key)
         if options.command == "order":
             take_order(books, wallet, options.name, options.item)
         elif options.command == "run":

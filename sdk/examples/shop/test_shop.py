@@ -3,7 +3,7 @@
     scripts/test shop [EVERY]
 
 A first run records the lines that the shop executes: each pass through a line of shop.py, and the
-first through each line of the library's wallet and journal. Then one new shop for each of them gets
+first through each line of the library's wallet. Then one new shop for each of them gets
 SIGKILL just before that line. With EVERY, only one in so many does.
 
 Every shop takes one order and is paid for it twice. In the end the order must have the first
@@ -28,7 +28,7 @@ from smt_client import Connection, Key, Wallet
 from system.launcher import Dev
 
 SECONDS_MAX = 60
-TRACED = ("shop", "wallet", "sender", "journal", "locks", "history")
+TRACED = ("shop", "wallet", "sender", "history")
 PROCESSES = multiprocessing.get_context("forkserver")
 
 
@@ -139,7 +139,7 @@ def main(every="1"):
             Path(scratch),
             ["--rpc", network.urls[0], "--genesis", connection.network().hash],
         )
-        customer = Wallet(connection, Key.make(), folder / "customer")
+        customer = Wallet(connection, Key.make())
         customer.faucet(1_000_000)
         Trial(folder / "first", flags).play(connection, customer)
         lines = [

@@ -6,12 +6,10 @@ The methods of `Connection`, `Wallet` and `SharedObject` block. `AsyncConnection
 
 from . import form as t
 from .blocking import Answer, Connection, Presence, PresenceSession, SharedObject, Stream, Wallet
-from .calls import OpenCall
 from .connection import AsyncConnection
 from .error import SmtError
 from .gas import Gas, Simulation
 from .history import HistoryEntry
-from .journal import Journal
 from .key import Address, Key, Signer
 from .network import Network
 from .object import AsyncAnswer, AsyncSharedObject
@@ -19,8 +17,9 @@ from .operation import Emitted, Event, Operation, Sent
 from .page import PageRange, async_rows, rows
 from .payment import Payment, Payout, Refusal
 from .presence import AsyncPresence, AsyncPresenceSession
+from .request import new_id
 from .stream import AsyncStream, Failed
-from .wallet import AsyncWallet, OpenPayment, WaitFor
+from .wallet import AsyncWallet, WaitFor
 
 __all__ = [
     "Address",
@@ -38,11 +37,8 @@ __all__ = [
     "Failed",
     "Gas",
     "HistoryEntry",
-    "Journal",
     "Key",
     "Network",
-    "OpenCall",
-    "OpenPayment",
     "Operation",
     "PageRange",
     "Payment",
@@ -59,6 +55,7 @@ __all__ = [
     "WaitFor",
     "Wallet",
     "async_rows",
+    "new_id",
     "rows",
     "t",
 ]

@@ -19,7 +19,6 @@ from .error import SmtError, invalid
 from .form import Form
 from .gas import Simulation
 from .history import HistoryEntry
-from .journal import JournalLike
 from .key import Address, Signer
 from .object import AsyncAnswer, AsyncSharedObject, StandIn
 from .operation import Event, Operation
@@ -110,9 +109,6 @@ class Connection:
     connection can read from any network, but signs and verifies only on a development network. Pass
     `genesis_file` to avoid downloading that file, which is large in a large network.
 
-    With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` can
-    learn its outcome after a crash.
-
     Timeouts are in seconds. The default is 30, or 150 for methods that sign an operation.
     """
 
@@ -121,10 +117,9 @@ class Connection:
         endpoints: str | Sequence[str],
         genesis: str | None = None,
         *,
-        journal: JournalLike | None = None,
         genesis_file: bytes | None = None,
     ) -> None:
-        self._twin = AsyncConnection(endpoints, genesis, journal=journal, genesis_file=genesis_file)
+        self._twin = AsyncConnection(endpoints, genesis, genesis_file=genesis_file)
 
     def __enter__(self) -> Self:
         return self
@@ -137,6 +132,7 @@ class Connection:
     insist = _blocking(AsyncConnection.insist)
     info = _blocking(AsyncConnection.info)
     network = _blocking(AsyncConnection.network)
+    new_id = _blocking(AsyncConnection.new_id)
     verify_receipt = _blocking(AsyncConnection.verify_receipt)
     publish = _blocking(AsyncConnection.publish)
     create = _blocking(AsyncConnection.create)
@@ -144,8 +140,6 @@ class Connection:
     hand_over = _blocking(AsyncConnection.hand_over)
     gas = _blocking(AsyncConnection.gas)
     give_gas = _blocking(AsyncConnection.give_gas)
-    open_calls = _blocking(AsyncConnection.open_calls)
-    finish_calls = _blocking(AsyncConnection.finish_calls)
 
     def history(self, address: Address, *, timeout: float | None = None) -> Stream[HistoryEntry]:
         """Streams an account's payments, newest first. See `AsyncConnection.history`.
@@ -167,15 +161,11 @@ class Connection:
 class Wallet:
     """Makes payments from the account of a `Key` or of a custom `Signer`.
 
-    `folder` is the journal, or the path of its folder. The default is the connection's journal, or
-    else a durable `Journal()` in the user's data directory. Several wallets for one key can run at
-    the same time, but they must use the same journal.
+    It stores nothing. Any number of wallets can pay from one account, on any number of devices.
     """
 
-    def __init__(
-        self, connection: Connection, key: Signer, folder: JournalLike | None = None
-    ) -> None:
-        self._twin = AsyncWallet(_twin_of(connection), key, folder)
+    def __init__(self, connection: Connection, key: Signer) -> None:
+        self._twin = AsyncWallet(_twin_of(connection), key)
 
     address = _blocking(AsyncWallet.address)
     balance = _blocking(AsyncWallet.balance)
@@ -185,8 +175,8 @@ class Wallet:
     pay_many = _blocking(AsyncWallet.pay_many)
     buy_gas = _blocking(AsyncWallet.buy_gas)
     buy_storage = _blocking(AsyncWallet.buy_storage)
-    open_payments = _blocking(AsyncWallet.open_payments)
-    finish_payments = _blocking(AsyncWallet.finish_payments)
+    cancel = _blocking(AsyncWallet.cancel)
+    revoke = _blocking(AsyncWallet.revoke)
     reach = _blocking(AsyncWallet.reach)
     receipt = _blocking(AsyncWallet.receipt)
     faucet = _blocking(AsyncWallet.faucet)
@@ -246,7 +236,7 @@ class SharedObject:
     """A client of one shared object, and the base class of the clients generated for programs.
 
     Without `key`, which is a `Key` or a custom `Signer`, it can only read. Answers come from the
-    endpoint without proof, except for calls with money.
+    endpoint without proof, except for calls with money or with an id.
 
     By default the object pays the gas for calls. With `own_gas`, the key pays. Calls with different
     gas payers can overtake each other.
@@ -282,13 +272,14 @@ class SharedObject:
         values: Sequence[Any],
         returns: Form[_T],
         *,
+        id: str | None = None,
         timeout: float | None = None,
     ) -> _T:
         """Calls a mutator and returns its answer. The call takes effect at most once.
 
         See `AsyncSharedObject.change`.
         """
-        return run(self._twin.change(method, form, values, returns, timeout=timeout))
+        return run(self._twin.change(method, form, values, returns, id=id, timeout=timeout))
 
     def change_paying(
         self,
@@ -298,25 +289,15 @@ class SharedObject:
         returns: Form[_T],
         *,
         pay: int = 0,
-        idempotency_key: str | None = None,
-        idempotency_period: float | None = None,
+        id: str | None = None,
         timeout: float | None = None,
     ) -> _T:
         """Calls a mutator that accepts money, and sends the amount `pay` with the call.
 
         A call with money is a payment. See `AsyncSharedObject.change_paying`.
         """
-        change = self._twin.change_paying(
-            method,
-            form,
-            values,
-            returns,
-            pay=pay,
-            idempotency_key=idempotency_key,
-            idempotency_period=idempotency_period,
-            timeout=timeout,
-        )
-        return run(change)
+        twin = self._twin.change_paying
+        return run(twin(method, form, values, returns, pay=pay, id=id, timeout=timeout))
 
     def simulate(
         self, method: Callable[_P, _T], /, *values: _P.args, **options: _P.kwargs

@@ -134,8 +134,6 @@ class Channel:
     def __init__(self, socket: ClientConnection, name: str, host: str, switches: Switches) -> None:
         #: The host that logins name. It comes from the URL, so the endpoint cannot choose it.
         self.host = host
-        #: The endpoint's URL, which `endpoints.py` sets.
-        self.url = ""
         #: The signed logins for this channel in hex, by public key. `login.py` manages them.
         self.logins: dict[bytes, str] = {}
         #: A lock for each public key, so that concurrent requests log in only once.

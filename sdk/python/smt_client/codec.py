@@ -52,6 +52,11 @@ class Reader:
         """Reads an unsigned little-endian integer of `length` bytes."""
         return int.from_bytes(self.take(length), "little")
 
+    def flag(self) -> bool:
+        """Reads a byte that must be 0 or 1."""
+        need((byte := self.number(1)) < 2, "a flag is malformed")
+        return byte == 1
+
     def count(self, maximum: int) -> int:
         """Reads the length of a list, and checks that it does not exceed `maximum`."""
         need((count := self.number(4)) <= maximum, "a list is too long")

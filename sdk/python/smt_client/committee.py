@@ -3,19 +3,20 @@
 The verifiers of receipts and proofs use this module to decide whose signatures count. A failed
 check raises `Unproven`. `docs/reference/formats.md` specifies the bytes.
 
-A replica signs each header twice: with ed25519, and with a BabyJubJub key for the circuits. We
-verify only the ed25519 signatures, because a quorum of them already shows that the committee has
-agreed.
+A replica signs each header twice: with ed25519, and with a BabyJubJub key for the circuits. Its
+vote counts only if both signatures verify.
 """
 
 import functools
+import struct
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from . import babyjub
 from .codec import Reader, little, need
 from .key import digest, is_signed
-from .poseidon import halves, poseidon_list, unpack_point
+from .poseidon import halves, poseidon, poseidon_list
 
 REPLICAS_MAX = 27
 HAND_OVERS_MAX = 256
@@ -31,6 +32,8 @@ Vote: TypeAlias = tuple[int, bytes, bytes]
 #: Verifies a signature and caches the result, because the receipts of one batch carry the same
 #: signatures.
 _has_signed = functools.lru_cache(256)(is_signed)
+#: The same for the BabyJubJub signatures of headers, each of which takes over ten milliseconds.
+_has_signed_jub = functools.lru_cache(256)(babyjub.is_signed)
 
 
 @dataclass(frozen=True)
@@ -51,6 +54,9 @@ class Header:
     #: The `Committee.element` of the committee that signs the next header.
     next: int
     digest: bytes
+    supply: int
+    #: The money sent to and received from each sibling of each level, starting at the shard's own.
+    flows: tuple[int, ...]
 
     @staticmethod
     def read(reader: Reader) -> "Header":
@@ -58,17 +64,28 @@ class Header:
         start = reader.at
         home, epoch = reader.take(9), reader.number(8)
         _predecessor, state_root = reader.take(32), reader.take(32)
-        _supply_and_clocks, time_us, _rest_of_time = (
-            reader.take(8 + 32 + 8),
-            reader.number(8),
-            reader.take(9),
-        )
+        supply, _clocks = reader.number(8), reader.take(32 + 8)
+        time_us, _rest_of_time = reader.number(8), reader.take(9)
         committee, following = int.from_bytes(reader.take(32)), int.from_bytes(reader.take(32))
         _rules, reserved, level = reader.take(2), reader.number(32), reader.count(LEVEL_MAX)
         need(reserved == 0 and level == home[4], "a header is malformed")
-        _levels_and_links = reader.take(80 * level + 32)
+        flows: tuple[int, ...] = ()
+        for _ in range(level):
+            siblings = [(reader.number(16), reader.number(16), reader.take(8)) for _ in range(2)]
+            flows = siblings[0][:2] + siblings[1][:2] + flows
+        _links = reader.take(32)
         name = digest("smt 2026-11-20 snapshot header", reader.since(start))
-        return Header(home, epoch, time_us, state_root, committee, following, name)
+        return Header(home, epoch, time_us, state_root, committee, following, name, supply, flows)
+
+
+@functools.lru_cache(256)
+def _poseidon_digest(header: Header) -> int:
+    """Returns the hash of a header that replicas sign with BabyJubJub."""
+    network, level, shard = struct.unpack("<IBI", header.home)
+    tag, address = int.from_bytes(b"smt header"), network << 40 | level << 32 | shard
+    flows = poseidon_list(header.flows + (0,) * (4 * LEVEL_MAX - len(header.flows)))
+    fields = [header.epoch, header.time_us, header.supply, header.committee, header.next]
+    return poseidon([tag, address, *fields, *halves(header.digest), flows])
 
 
 @dataclass(frozen=True)
@@ -96,7 +113,7 @@ class Committee:
         # Hash the digest as two field elements, and then x and y of each BabyJubJub key.
         return poseidon_list(
             halves(self.digest)
-            + [part for member in self.members for part in unpack_point(member[32:64])]
+            + [part for member in self.members for part in babyjub.unpack_point(member[32:64])]
         )
 
     def check_quorum(self, votes: Sequence[Vote]) -> None:
@@ -113,16 +130,19 @@ class Committee:
     def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
         """Checks that this committee has certified `header`.
 
-        Each of `signatures` is a replica's index with its ed25519 signature.
+        Each of `signatures` is a replica's index with its ed25519 and BabyJubJub signatures.
         """
         need(
-            header.home == self.home and header.epoch >= self.since,
+            header.home == self.home and header.epoch >= max(self.since, 1),
             "a header is of another shard or time",
         )
-        self.check_quorum(
-            [(replica, signature, header.digest) for replica, signature in signatures]
-        )
+        self.check_quorum([(replica, both[:64], header.digest) for replica, both in signatures])
         need(header.committee == self.element, "a header names another committee")
+        for replica, both in signatures:
+            need(
+                _has_signed_jub(self.members[replica][32:64], _poseidon_digest(header), both[64:]),
+                f"replica {replica} has not signed with BabyJubJub",
+            )
 
 
 @dataclass(frozen=True)
@@ -168,11 +188,8 @@ class HandOver:
 
 
 def read_signatures(reader: Reader) -> tuple[tuple[int, bytes], ...]:
-    """Reads the signatures after a header, as pairs of replica index and ed25519 signature."""
-    # Each replica has two signatures of 64 bytes. The second, with BabyJubJub, is skipped.
-    return tuple(
-        (reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX))
-    )
+    """Reads the signatures after a header: each replica's index, and its two of 64 bytes."""
+    return tuple((reader.number(1), reader.take(128)) for _ in range(reader.count(REPLICAS_MAX)))
 
 
 def read_members(reader: Reader) -> tuple[bytes, ...]:
@@ -190,10 +207,6 @@ class Succession:
         #: Each hand-over with the committee that it appoints, oldest first. The tuple is replaced
         #: and never mutated, so threads can share it.
         self._steps: tuple[tuple[HandOver, Committee], ...] = ()
-
-    @property
-    def hand_overs(self) -> list[HandOver]:
-        return [hand_over for hand_over, _ in self._steps]
 
     def follow(self, shown: Sequence[HandOver]) -> list[Committee]:
         """Verifies a chain of hand-overs that starts at genesis, and remembers the new ones.

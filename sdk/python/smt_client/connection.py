@@ -14,12 +14,11 @@ from typing import Any, Self
 
 from . import form as t
 from . import history
-from .calls import OUTCOME_SECONDS, Calls, OpenCall
+from .calls import OUTCOME_SECONDS, Calls
+from .clock import Clock
 from .endpoints import Endpoints, Deadline
-from .error import SmtError
 from .gas import Gas, read_gas
 from .history import HistoryEntry
-from .journal import JournalLike, journal_of
 from .key import Address, Signer, split_address
 from .network import Network
 from .payment import Payment
@@ -36,9 +35,6 @@ class AsyncConnection:
     connection can read from any network, but signs and verifies only on a development network. Pass
     `genesis_file` to avoid downloading that file, which is large in a large network.
 
-    With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` can
-    learn its outcome after a crash.
-
     Timeouts are in seconds. The default is 30, or 150 for methods that sign an operation.
     """
 
@@ -47,12 +43,10 @@ class AsyncConnection:
         endpoints: str | Sequence[str],
         genesis: str | None = None,
         *,
-        journal: JournalLike | None = None,
         genesis_file: bytes | None = None,
     ) -> None:
         self._endpoints = Endpoints(endpoints, genesis, genesis_file)
-        self._journal = None if journal is None else journal_of(journal)
-        self._calls = Calls(self._endpoints, self._journal)
+        self._calls, self._clock = Calls(self._endpoints), Clock(self._endpoints)
         self._registry = Registry(self._endpoints, self._calls)
 
     async def __aenter__(self) -> Self:
@@ -117,6 +111,14 @@ class AsyncConnection:
         async with self._endpoints.within(Deadline(timeout)) as deadline:
             return await self._endpoints.network(deadline)
 
+    async def new_id(self, address: Address, *, timeout: float | None = None) -> str:
+        """Makes an id like the function `new_id`, even if this device's clock is behind.
+
+        `address` is the account that will pay, or the object that you will call. The id is dated no
+        earlier than a certified header of its shard, if an endpoint sends one within two seconds.
+        """
+        return await self._clock.new_id(address, Deadline(timeout))
+
     async def verify_receipt(
         self, receipt: bytes | str, *, timeout: float | None = None
     ) -> Payment:
@@ -143,8 +145,8 @@ class AsyncConnection:
         """Streams the payments to an account, oldest first, and then waits for new ones.
 
         Each payment's receipt is verified, so an endpoint can withhold a payment but cannot invent
-        one. The stream omits money that objects return in replies, and fees that the account has
-        collected. While no endpoint answers, the stream waits.
+        one. The stream omits cancellations, money that objects return in replies, and fees that the
+        account has collected. While no endpoint answers, the stream waits.
 
         To continue after a restart, pass the `cursor` of the last payment as `after`. A payment can
         appear twice, so count each id once.
@@ -225,17 +227,3 @@ class AsyncConnection:
     ) -> None:
         """Gives gas to an object, out of the signer's gas balance in that object's shard."""
         await self._registry.give_gas(object, gas, signer, Deadline(timeout, OUTCOME_SECONDS))
-
-    async def open_calls(self, *, timeout: float | None = None) -> list[OpenCall]:
-        """Lists the journal's calls whose outcome no caller has received yet, oldest first."""
-        return await self._calls.open_calls(Deadline(timeout))
-
-    async def finish_calls(
-        self, *, timeout: float | None = None
-    ) -> list[tuple[OpenCall, bytes | SmtError]]:
-        """Resubmits the calls that `open_calls` lists, to learn their outcomes after a crash.
-
-        Returns each call with its answer in CBOR, or with its error. It skips calls for which
-        another task or process is still waiting.
-        """
-        return await self._calls.finish_calls(Deadline(timeout, OUTCOME_SECONDS))

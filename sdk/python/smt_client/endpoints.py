@@ -85,18 +85,15 @@ class Deadline:
         self.end = asyncio.get_running_loop().time() + self.seconds
         #: The latest error that led to a retry.
         self.cause: SmtError | None = None
-        #: An optional function that rewrites the timeout error, to tell what the call was waiting
-        #: for.
-        self.explain: Callable[[SmtError], SmtError] | None = None
+
+    def left(self) -> float:
+        """Returns the number of seconds until the deadline, or 0 once it has passed."""
+        return max(self.end - asyncio.get_running_loop().time(), 0)
 
     def error(self) -> SmtError:
-        """Returns the error to raise once the deadline has passed."""
-        return self.explain(self._error()) if self.explain else self._error()
+        """Returns the error to raise once the deadline has passed.
 
-    def _error(self) -> SmtError:
-        """Returns `timeout`, unless the latest error is more informative.
-
-        That is so if the endpoint was out of date, unreachable, or in another network.
+        That is `timeout`, unless the endpoint was out of date, unreachable, or in another network.
         """
         cause = self.cause
         if cause and cause.kind in (
@@ -268,25 +265,14 @@ class Endpoints:
         """Sends a request like `call`, and wraps the resulting JSON object in a `Reply`."""
         return Reply(await self.call(method, params, signer))
 
-    async def ask_aside(self, url: str, method: str, seconds: float, **params: Any) -> Reply:
-        """Sends one request to `url` on a channel of its own, so that watches are not disturbed.
+    async def ask_next(self, deadline: Deadline, method: str, **params: Any) -> Reply:
+        """Sends the second request of an attempt, and waits out a rate limit.
 
-        If the request was not sent within `seconds`, the error is `unreachable`. If only the reply
-        is missing by then, it is `timeout`.
+        If the attempt started over instead, its first request could use up the limit every time.
         """
-        end = asyncio.get_running_loop().time() + seconds
-        aside = Endpoints(url, self._network.hash if self._network else self._genesis, None)
-        try:
-            try:
-                channel = await asyncio.wait_for(aside.channel(), seconds)
-            except (SmtError, TimeoutError):
-                raise SmtError("unreachable", "the endpoint does not serve", True) from None
-            async with asyncio.timeout_at(end):
-                return Reply(await channel.call(method, params))
-        except TimeoutError:
-            raise SmtError("timeout", "the endpoint has not answered in time", True) from None
-        finally:
-            aside.session().end()
+        return await self.repeat(
+            lambda: self.ask(method, **params), deadline, lambda error: error.kind == "rate_limited"
+        )
 
     async def repeat(
         self,
@@ -404,6 +390,11 @@ class Endpoints:
                         yield error
                 await retry.back_off(error)
 
+    def leave(self) -> None:
+        """Fails over now. We do so after giving up on an endpoint's unproven word, so that a liar
+        cannot block the application's repeat too."""
+        self.fail_over(self.session().turn)
+
     def fail_over(self, turn: int) -> None:
         """Closes the channel, so that the next attempt goes to the next endpoint.
 
@@ -428,7 +419,6 @@ class Endpoints:
             _check_api(Reply(info))
             self._check_identity(session, Reply(info))
             channel.watchdog.observe(info)
-            channel.url = url
             session.channel = channel
             return channel
         except SmtError as error:

@@ -1,6 +1,7 @@
 """`SmtError`, the exception by which this library reports all its failures."""
 
 import re
+from typing import Any
 
 #: Control characters, and those that change the direction of writing.
 _UNPRINTABLE = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
@@ -17,9 +18,10 @@ class SmtError(Exception):
         kind: str,
         message: str,
         retryable: bool = False,
-        details: dict[str, str] | None = None,
+        details: dict[str, Any] | None = None,
         stage: str | None = None,
         *,
+        final: bool = False,
         refused: bool = False,
         from_node: bool = False,
     ) -> None:
@@ -27,6 +29,11 @@ class SmtError(Exception):
         self.kind, self.message = kind, message
         #: Whether the same call can succeed later.
         self.retryable = retryable
+        #: Whether it is proven that this payment or call can never happen. Any other error settles
+        #: nothing, so keep the id, and repeat or cancel it.
+        self.final = final
+        #: For a payment or a call with an id, this has `request_id`, and in `signed` whether an
+        #: attempt was signed before the error.
         self.details = details or {}
         #: For an error about a payment, how far the payment has got, such as `final` or `void`.
         self.stage = stage

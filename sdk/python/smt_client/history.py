@@ -127,7 +127,8 @@ async def incoming(
                 payment = await _proven(endpoints, network, entry, address)
                 if payment.payee != address:
                     raise bad_reply("the payment is for another account")
-                yield dataclasses.replace(payment, cursor=entry.cursor)
+                if payment.state == "paid":
+                    yield dataclasses.replace(payment, cursor=entry.cursor)
                 after = delivered = entry.cursor
                 retry, failures = Retry(endpoints), 0
             after, retry, failures = following, Retry(endpoints), 0

@@ -107,7 +107,8 @@ def _read_signed(
     Returns the payment, and the accounts whose shards record it: only its payer.
     """
     start, record = reader.at, Record.read(reader)
-    payer, terms = account_of(record.payer), record.terms
+    payer = account_of(record.payer)
+    need(record.network == network.number, "it is of another network")
     need(is_signed(record.payer, record.id, reader.take(64)), "the payer has not signed")
     # `slot.value` verifies the trie path for the payer's seq. The leaf of a paid seq is a zero byte
     # followed by the payment's id.
@@ -115,17 +116,7 @@ def _read_signed(
         slot.value(slot_key(payer, record.seq)) == b"\0" + record.id,
         "the history does not have the payment",
     )
-    accounts = address_text(payer, network.prefix), address_text(terms.payee, network.prefix)
-    return Payment(
-        record.id.hex(),
-        *accounts,
-        terms.amount,
-        terms.memo,
-        record.seq,
-        slot.epoch,
-        receipt,
-        reader.since(start),
-    ), [payer]
+    return record.proven(network.prefix, slot.epoch, receipt, reader.since(start)), [payer]
 
 
 def _with_content(reader: Reader, credit: Payment) -> Payment:

@@ -114,7 +114,7 @@ async def signature(signer: Signer, public_key: bytes, id: bytes) -> bytes:
     if not isinstance(signed, bytes | bytearray) or not is_signed(public_key, id, bytes(signed)):
         raise SmtError(
             "bad_signature",
-            "the signer's signature is not valid under its public key; nothing was stored or sent",
+            "the signer's signature is not valid under its public key; it was not sent",
         )
     return bytes(signed)
 
@@ -198,16 +198,12 @@ def split_address(text: Address) -> tuple[str, bytes]:
 
 
 def address_bytes(text: Address, prefix: str) -> bytes:
-    """Returns the 32 bytes of an address of the network that has this prefix."""
+    """Returns the 32 bytes of an address, or raises `wrong_prefix` unless it has this prefix."""
     found, address = split_address(text)
-    check_prefix(found, prefix)
-    return address
-
-
-def check_prefix(found: str, prefix: str) -> None:
-    """Raises `wrong_prefix` unless an address's prefix, `found`, is the network's `prefix`."""
     if found != prefix:
         raise SmtError(
             "wrong_prefix",
             f"the address belongs to another network: this one's addresses begin with {prefix}1",
+            final=True,
         )
+    return address

@@ -21,7 +21,7 @@ from .committee import (
     read_members,
 )
 from .error import SmtError, invalid
-from .key import account_of, address_text, digest, is_signed, object_of
+from .key import account_of, digest, is_signed, object_of
 from .payment import Payment, Record
 from .poseidon import P, halves, poseidon
 from .reply import Reply, unhex
@@ -185,20 +185,6 @@ class Network:
         except Unproven as error:
             raise SmtError("bad_receipt", f"the receipt proves nothing: {error}") from None
 
-    def verify_own(self, receipt: bytes, signed: bytes) -> Payment:
-        """Verifies that `receipt` proves the payment `signed`, and returns that payment.
-
-        For internal use. The payment's signature must be known to be valid. Raises `Unproven`.
-        """
-        payment = (
-            history_receipt.verify(self, receipt)
-            if receipt.startswith(history_receipt.MARK)
-            else self._verify(receipt, signed)
-        )
-        # Compare the payments without their 64-byte signatures.
-        need(payment.signed[:-64] == signed[:-64], "it is for another payment")
-        return payment
-
     def shard_of(self, address: bytes) -> int:
         """Returns the index of the shard in which a 32-byte address lives."""
         return int(int.from_bytes(address) * 3**self.level >> 256)
@@ -236,12 +222,11 @@ class Network:
         """Returns the nine bytes by which headers identify this network and a shard."""
         return struct.pack("<IBI", self.number, self.level, shard)
 
-    def _verify(self, receipt: bytes, own: bytes = b"") -> Payment:
+    def _verify(self, receipt: bytes) -> Payment:
         """Verifies an ordinary receipt and returns its payment, or raises `Unproven`.
 
         The receipt consists of a batch header, the signed payment, its Merkle path in the batch, a
-        quorum of applied records, and the shard's hand-overs. If the signed payment equals `own`,
-        the payer's signature is not verified again.
+        quorum of applied records, and the shard's hand-overs.
         """
         reader = Reader(content(receipt, _RECEIPT_MARK))
         home, committee_digest, gateway = reader.take(9), reader.take(32), reader.number(1)
@@ -260,10 +245,7 @@ class Network:
             home == self._home(shard) and record.network == self.number,
             "it is of another network or shard",
         )
-        need(
-            signed == own or is_signed(record.payer, record.id, signature),
-            "the payer has not signed",
-        )
+        need(is_signed(record.payer, record.id, signature), "the payer has not signed")
         index = reader.number(2)
         need(_batch_root(reader, signed, index, count) == root, "the payment is not in the batch")
 
@@ -307,11 +289,7 @@ class Network:
         # invalid. So the lowest epoch counts, unless the receipt has that hand-over itself.
         counted = epoch if hand_overs and hand_overs[-1].header == closing else min(epochs)
         need(closing is None or counted <= closing.epoch + 1, "its committee had closed before")
-        terms = record.terms
-        accounts = address_text(payer, self.prefix), address_text(terms.payee, self.prefix)
-        return Payment(
-            record.id.hex(), *accounts, terms.amount, terms.memo, record.seq, epoch, receipt, signed
-        )
+        return record.proven(self.prefix, epoch, receipt, signed)
 
 
 def _batch_root(reader: Reader, signed: bytes, index: int, width: int) -> bytes:

@@ -21,7 +21,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Seque
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar
 
 from . import form as t
-from .calls import OUTCOME_SECONDS, check_length
+from .calls import OUTCOME_SECONDS, Call, check_length
 from .connection import AsyncConnection
 from .endpoints import OUT_OF_DATE, Deadline
 from .error import SmtError, bad_reply, invalid
@@ -31,6 +31,7 @@ from .key import Address, Signer, public_key_of, split_address
 from .operation import Event, Operation, read_operation
 from .payment import SENT_BYTES_MAX, call_memo
 from .reply import Reply
+from .request import parse_id
 from .stream import AsyncStream, Failed
 from .wallet import AsyncWallet
 
@@ -50,19 +51,19 @@ class StandIn:
     """
 
     def __init__(self, simulate_change: Callable[..., Any]) -> None:
-        self.change = simulate_change
+        self._simulate_change = simulate_change
 
     def run(self, method: object, *values: Any, **options: Any) -> Any:
         """Calls the bound method `method` with this substitute as its `self`."""
         return getattr(method, "__func__", StandIn._refuse)(self, *values, **options)
 
-    def change_paying(
-        self, *call: Any, pay: int = 0, timeout: float | None = None, **_: Any
-    ) -> Any:
-        """Simulates a mutator that accepts money, provided that the call sends none."""
+    def change(self, *call: Any, pay: int = 0, timeout: float | None = None, **_: Any) -> Any:
+        """Simulates a mutator, provided that the call sends no money."""
         if pay:
             raise invalid("a call with money cannot be simulated")
-        return self.change(*call, timeout=timeout)
+        return self._simulate_change(*call, timeout=timeout)
+
+    change_paying = change
 
     def __getattr__(self, _: str) -> Any:
         self._refuse()
@@ -78,7 +79,7 @@ class AsyncSharedObject:
     """A client of one shared object, and the base class of the clients generated for programs.
 
     Without `key`, which is a `Key` or a custom `Signer`, it can only read. Answers come from the
-    endpoint without proof, except for calls with money.
+    endpoint without proof, except for calls with money or with an id.
 
     By default the object pays the gas for calls. With `own_gas`, the key pays. Calls with different
     gas payers can overtake each other.
@@ -127,24 +128,29 @@ class AsyncSharedObject:
         values: Sequence[Any],
         returns: Form[_T],
         *,
+        id: str | None = None,
         timeout: float | None = None,
     ) -> _T:
-        """Calls a mutator and returns its answer. It is signed once, so it runs at most once.
+        """Calls a mutator and returns its answer.
 
-        Apart from the program's own errors, it can fail with:
+        With an `id` from `new_id`, the call runs at most once, however often you repeat it, and its
+        outcome is verified. These errors are then `final`:
 
-        - `operation_expired` if it could not run within two minutes. It has had no effect.
-        - `outcome_unknown` if it is signed, but no node has reported its outcome within `timeout`.
-        - `no_gas` if no gas is available to pay for it.
-        - `rate_used_up` if the sponsor's rate limit will not allow it within `timeout`.
+        - The program's refusal, or a failure such as `out_of_fuel`: the call has run and failed.
+        - `expired`: it has not run within five minutes of the id's time, and never will.
+        - `id_mismatch`: the id has run with another method or other arguments.
+
+        After any other error, such as `no_gas` or `outcome_unknown`, repeat it with the same id.
+        Without an id, each call is a new one, and its outcome is the endpoint's word.
         """
-        arguments = self._encode(method, form, values)
-        # The default timeout exceeds a call's lifetime, so that a node can tell its outcome.
-        # `operate` signs the call once, and resubmits it until that outcome is known.
-        deadline = Deadline(timeout, OUTCOME_SECONDS)
-        answer = await self._calls.operate(
-            self._key(), self._address, method, arguments, deadline, own_gas=self._own_gas
+        call = Call(
+            self._key(), self._address, method, self._encode(method, form, values), self._own_gas
         )
+        deadline = Deadline(timeout, OUTCOME_SECONDS)
+        if id is None:
+            answer = await self._calls.operate(call, deadline)
+        else:
+            answer = await self._calls.operate_once(call, parse_id(id), deadline)
         return returns.decode(answer, self._prefix)
 
     async def change_paying(
@@ -155,21 +161,16 @@ class AsyncSharedObject:
         returns: Form[_T],
         *,
         pay: int = 0,
-        idempotency_key: str | None = None,
-        idempotency_period: float | None = None,
+        id: str | None = None,
         timeout: float | None = None,
     ) -> _T:
         """Calls a mutator that accepts money, and sends the amount `pay` with the call.
 
         A call with money is a payment from the client's key. So it follows the rules of
-        `AsyncWallet.pay`, and the object's answer or refusal is verified. The payment is stored in
-        the connection's journal, or in the default journal if the connection has none.
-
-        If `pay` is 0, this is the same as `change`. Only payments have idempotency keys, so passing
-        one then raises `amount_zero`.
+        `AsyncWallet.pay`, with `id` as the payment's id. If `pay` is 0, this is `change`.
         """
-        if t.u64.read(pay, "") == 0 and idempotency_key is None:
-            return await self.change(method, form, values, returns, timeout=timeout)
+        if t.u64.read(pay, "") == 0:
+            return await self.change(method, form, values, returns, id=id, timeout=timeout)
         if len(arguments := self._encode(method, form, values)) > SENT_BYTES_MAX:
             raise invalid(
                 f"the arguments have {len(arguments)} bytes; a call with money has at most "
@@ -177,19 +178,13 @@ class AsyncSharedObject:
             )
         wallet = AsyncWallet(self._connection, self._key())
         memo = call_memo(method, arguments)
-        payment = await wallet.pay(
-            self._address,
-            pay,
-            memo,
-            idempotency_key=idempotency_key,
-            idempotency_period=idempotency_period,
-            timeout=timeout,
-        )
+        payment = await wallet.pay(self._address, pay, memo, id=id, timeout=timeout)
         try:
             return returns.decode(payment.answer or b"", self._prefix)
         except SmtError as error:
             # The payment has been made, so the error names it.
-            raise SmtError(error.kind, error.message, details={"id": payment.id}) from None
+            error.details.update(id=payment.id, request_id=payment.request_id)
+            raise
 
     async def simulate(
         self, method: Callable[_P, Awaitable[_T]], /, *values: _P.args, **options: _P.kwargs

@@ -10,9 +10,11 @@ A payment to an object can call a method, which is encoded in its memo. The obje
 import functools
 import struct
 from dataclasses import dataclass, field
+from typing import Literal
+from uuid import UUID
 
 from .codec import Reader
-from .key import Address, digest, is_object
+from .key import Address, account_of, address_text, digest, is_object
 
 MEMO_BYTES_MAX = 64
 #: The size limit for the arguments of a method that a payment calls, and for its answer.
@@ -21,6 +23,8 @@ SENT_BYTES_MAX = 1024
 #: and the arguments follow.
 _CALL = b"\xff"
 CALL_BYTES_MAX = 5 + SENT_BYTES_MAX
+#: A payment of 0 to oneself is a revocation if it has this memo, and a cancellation if it has none.
+REVOKE_MEMO = b"revoke"
 
 
 def call_memo(method: int, arguments: bytes) -> bytes:
@@ -46,8 +50,9 @@ class Refusal:
 
 @dataclass(frozen=True)
 class Payment:
-    """A final payment. The fields from `id` to `epoch` are read from its verified `receipt`."""
+    """A final payment. The fields up to `request_id` are read from its verified `receipt`."""
 
+    #: The hash of the signed payment. It differs from `request_id`, which the payer has chosen.
     id: str
     payer: Address
     payee: Address
@@ -61,12 +66,12 @@ class Payment:
     #: The payment's bytes with the payer's signature. Empty if the receipt proves a credit, such as
     #: an object's payment or reply.
     signed: bytes = field(repr=False)
+    #: The id that was given to `Wallet.pay`, or None if the payment has none.
+    request_id: str | None = None
     #: How far the payment has got, such as `credited` once the payee has the money. A stage after
     #: `final` is reported by the endpoint without proof, unless `answer` is set.
     stage: str = "final"
-    #: The idempotency key that was passed to `Wallet.pay`.
-    idempotency_key: str | None = None
-    #: Whether an earlier call had already signed this payment, perhaps on another device.
+    #: Whether the call that has returned this payment has signed nothing for it.
     replayed: bool = False
     #: Set by the stream `incoming`. Pass it as `after` to resume the stream after this payment.
     cursor: str | None = None
@@ -78,6 +83,13 @@ class Payment:
     #: Set only if this value represents a reply by which an object refuses a payment and returns
     #: the money.
     refusal: Refusal | None = None
+
+    @property
+    def state(self) -> Literal["paid", "cancelled", "revoked"]:
+        """What this payment has done with its `request_id`."""
+        if self.amount or not self.signed:
+            return "paid"
+        return "revoked" if self.memo == REVOKE_MEMO else "cancelled"
 
     @property
     def memo_text(self) -> str:
@@ -94,7 +106,7 @@ class Payout:
 
     payee: Address
     amount: int
-    idempotency_key: str
+    id: str
     memo: str | bytes = ""
 
 
@@ -118,25 +130,39 @@ class Record:
     payer: bytes
     seq: int
     terms: Terms
-    #: Derived from the idempotency key, or random if there is none. It keeps an endpoint from
-    #: passing off the receipt of an earlier payment with equal terms as this payment's receipt.
-    nonce: int
+    #: The nil UUID stands for no id.
+    request_id: UUID
 
     @staticmethod
     def read(reader: Reader) -> "Record":
         """Decodes a payment's fields, up to but not including the signature."""
         network, payer, seq = reader.number(4), reader.take(32), reader.number(8)
         terms = Terms(reader.take(32), reader.number(8), reader.take(reader.count(CALL_BYTES_MAX)))
-        return Record(network, payer, seq, terms, reader.number(8))
+        return Record(network, payer, seq, terms, UUID(bytes=reader.take(16)))
 
     def encode(self) -> bytes:
         """Returns the canonical bytes. Their hash is the payment's id, which the payer signs."""
         return (
             struct.pack("<I32sQ", self.network, self.payer, self.seq)
             + self.terms.encode()
-            + struct.pack("<Q", self.nonce)
+            + self.request_id.bytes
         )
 
     @functools.cached_property
     def id(self) -> bytes:
         return digest("smt 2026-11-20 payment", self.encode())
+
+    def proven(self, prefix: str, epoch: int, receipt: bytes, signed: bytes) -> Payment:
+        """Returns this record as a final payment. The caller has verified `receipt`."""
+        return Payment(
+            self.id.hex(),
+            address_text(account_of(self.payer), prefix),
+            address_text(self.terms.payee, prefix),
+            self.terms.amount,
+            self.terms.memo,
+            self.seq,
+            epoch,
+            receipt,
+            signed,
+            str(self.request_id) if self.request_id.int else None,
+        )

@@ -1,6 +1,6 @@
 """The Poseidon hash over the scalar field of BN254, with circomlib's parameters.
 
-The client needs it for the genesis hash, and for the hash by which a header names its committee.
+The client needs it for the genesis hash, and for headers and their BabyJubJub signatures.
 All inputs are public, so the code need not run in constant time.
 
 The round constants and matrices are generated as the Poseidon paper specifies, which takes less
@@ -47,34 +47,6 @@ def poseidon_list(elements: Sequence[int]) -> int:
 def halves(digest: bytes) -> list[int]:
     """Splits a 32-byte digest into two field elements, because it may not fit into one."""
     return [int.from_bytes(digest[:16]), int.from_bytes(digest[16:])]
-
-
-def unpack_point(key: bytes) -> list[int]:
-    """Decompresses a BabyJubJub public key, and returns its coordinates x and y.
-
-    The key holds y, and in its top bit whether x is in the upper half of the field. x follows from
-    the curve equation.
-
-    The key is not validated. An invalid key gives meaningless coordinates, whose hash then matches
-    no signed header.
-    """
-    is_upper, y = divmod(int.from_bytes(key, "little"), 2**255)
-    x = _square_root((1 - y * y) * pow(168700 - 168696 * y * y, P - 2, P) % P)
-    return [x if (x > P // 2) == is_upper else -x % P, y]
-
-
-def _square_root(square: int) -> int:
-    """Computes a square root modulo P with the Tonelli-Shanks algorithm.
-
-    It relies on two facts: P − 1 is 2^28 times an odd number, and 5 is not a square modulo P.
-    """
-    odd = (P - 1) >> 28
-    root, rest, unit = pow(square, (odd + 1) // 2, P), pow(square, odd, P), pow(5, odd, P)
-    for order in range(26, -1, -1):
-        if pow(rest, 1 << order, P) != 1:
-            root, rest = root * unit % P, rest * unit * unit % P
-        unit = unit * unit % P
-    return root
 
 
 @functools.cache

@@ -24,7 +24,7 @@ from dataclasses import dataclass
 from typing import Generic, Self, TypeVar
 
 from . import form as t
-from .calls import OUTCOME_SECONDS
+from .calls import OUTCOME_SECONDS, Call
 from .channel import Channel
 from .endpoints import PAUSE_SECONDS_MIN, Deadline, is_closed
 from .error import SmtError
@@ -188,14 +188,8 @@ class AsyncPresenceSession(Generic[_T]):
         if not self._will or abs(now - self._will.signed_at) >= RENEWAL_SECONDS:
             session = self._will.session if self._will else secrets.randbits(64)
             # Sign the `leave` without submitting it. In its own lane, it blocks no other call.
-            signed = await self._client._calls.sign_in_new_lane(
-                self._signer,
-                self._client._address,
-                _LEAVE,
-                _leave_arguments(session),
-                self._client._own_gas,
-                deadline,
-            )
+            leave = self._call_of(_LEAVE, _leave_arguments(session))
+            signed = await self._client._calls.sign_in_new_lane(leave, deadline)
             await channel.call("smt_setWill", {"name": str(session), "operation": signed.hex()})
             self._will = _Will(session, channel, now)
         return self._will.session
@@ -221,16 +215,11 @@ class AsyncPresenceSession(Generic[_T]):
                 await will.channel.call("smt_setWill", {"name": str(will.session)})
 
     async def _call(self, method: int, arguments: bytes, deadline: Deadline) -> None:
-        """Calls `join` or `leave` on the object, without storing the call in the journal."""
-        await self._client._calls.operate(
-            self._signer,
-            self._client._address,
-            method,
-            arguments,
-            deadline,
-            own_gas=self._client._own_gas,
-            is_journaled=False,
-        )
+        """Calls `join` or `leave` on the object."""
+        await self._client._calls.operate(self._call_of(method, arguments), deadline)
+
+    def _call_of(self, method: int, arguments: bytes) -> Call:
+        return Call(self._signer, self._client._address, method, arguments, self._client._own_gas)
 
 
 def _leave_arguments(session: int) -> bytes:

@@ -1,10 +1,8 @@
-"""Verifies Merkle proofs against the state root of a certified header.
+"""Verifies the seq proof in a history receipt, which shows that a cut contains a record.
 
-Wallets rely on two kinds. An *account proof* shows an account's next seq. A *seq proof* shows which
-payment has used a seq, or that a cut has skipped the seq. A failed check raises `Unproven`.
-`docs/reference/formats.md` specifies the bytes and the steps.
+A failed check raises `Unproven`. `docs/reference/formats.md` specifies the bytes and the steps.
 
-Both proofs contain a path in a ternary Merkle sum trie. A key is read as a sequence of trits. An
+The proof contains a path in a ternary Merkle sum trie. A key is read as a sequence of trits. An
 inner node *skips* the trits that all keys below it share, and the next trit selects one of its
 three children. A node's hash is BLAKE3 of 128 bytes, which include `total`, the sum of the amounts
 below the node.
@@ -62,25 +60,9 @@ class SlotProof:
         )
         return SlotProof(cut, transactions, reader.take(reader.number(4)))
 
-    def value(self, key: bytes) -> bytes | None:
-        """Verifies the path for `key`, and returns the key's value, or None if it is absent."""
+    def value(self, key: bytes) -> bytes:
+        """Verifies the path for `key`, and returns the key's value."""
         return trie_value(self.path, self.transactions, key, 0)
-
-
-def account(proof: bytes, state_root: bytes, address: bytes, level: int) -> tuple[int, int]:
-    """Verifies an account proof. Returns the balance and next seq, or zeros without an account.
-
-    `level` is the number of trits in a shard's address, and so the depth of its account trie's
-    root.
-    """
-    reader = Reader(proof)
-    state = _read_state(reader, state_root)
-    value = trie_value(reader.take(reader.number(4)), state[:32], address, level)
-    reader.end()
-    # An account is its balance and its next seq, 8 bytes each.
-    need(value is None or len(value) == 16, "the account is malformed")
-    balance, next_seq = struct.unpack("<QQ", value or bytes(16))
-    return balance, next_seq
 
 
 def slot_key(address: bytes, seq: int) -> bytes:
@@ -88,42 +70,29 @@ def slot_key(address: bytes, seq: int) -> bytes:
     return digest("smt 2026-11-20 transaction key", address, little(seq, 8))
 
 
-def consumer(proof: bytes, state_root: bytes, epoch: int, address: bytes, seq: int) -> bytes | None:
-    """Verifies a seq proof, and returns the id of the payment that has used the seq.
-
-    Returns None if a cut has skipped the seq. `state_root` and `epoch` come from the certified
-    header.
-    """
-    reader = Reader(proof)
-    value = SlotProof.read(reader, state_root, epoch).value(slot_key(address, seq)) or b""
-    reader.end()
-    # The leaf is the byte 1 for a skipped seq, or the byte 0 followed by the payment's id.
-    need(value == b"\x01" or len(value) == 33 and value[0] == 0, "the cut has not consumed the seq")
-    return value[1:] or None
-
-
-def trie_value(proof: bytes, root: bytes, key: bytes, root_depth: int) -> bytes | None:
-    """Verifies a path against the hash `root`, and returns the key's value, or None if absent.
+def trie_value(proof: bytes, root: bytes, key: bytes, root_depth: int) -> bytes:
+    """Verifies a path from the hash `root` to the key's leaf, and returns the key's value.
 
     It reads the inner nodes from the root downwards, and then hashes back up. `root_depth` is the
     number of the key's leading trits that lie above the root.
     """
     reader, path = Reader(proof), _path(key)
     depth, count = reader.number(1), reader.number(1)
-    # The proof for an empty trie is three zero bytes, whatever the root's depth.
-    need(depth == root_depth or proof == bytes(3), "the trie begins at another depth")
+    need(depth == root_depth, "the trie begins at another depth")
     levels = []
     for _ in range(count):
         skip, flags, total = reader.number(1), reader.number(1), reader.take(8)
         need(skip <= _SKIP_MAX and depth + skip < _TRITS, "the path is too long")
         child = path[depth + skip]
         need(flags == _MIDSTATE_FORM if child == 2 else flags < 4, "a level has the wrong form")
-        others = [reader.take(32)] if child == 2 else _children(reader, flags, 2)
+        others = [reader.take(32)] if child == 2 else _children(reader, flags)
         levels.append(
             (child, others, _inner_tail(depth, skip, total, _pack(path[depth : depth + skip])))
         )
         depth += skip + 1
-    node, value = _read_path_end(reader, key, root_depth, depth)
+    need(reader.number(1) == 1, "the path does not end at the key's leaf")
+    total, value = reader.take(8), reader.take(reader.number(2))
+    node = _leaf(key, value, depth, total)
     reader.end()
     for child, others, tail in reversed(levels):
         node = (
@@ -138,7 +107,7 @@ def trie_value(proof: bytes, root: bytes, key: bytes, root_depth: int) -> bytes 
 def _read_state(reader: Reader, state_root: bytes) -> bytes:
     """Reads the 208 bytes whose hash is the state root, checks that hash, and returns the bytes.
 
-    They begin with the root of the account trie, and have the history's hash at offset 104.
+    They have the history's hash at offset 104.
     """
     state = reader.take(208)
     need(
@@ -148,61 +117,16 @@ def _read_state(reader: Reader, state_root: bytes) -> bytes:
     return state
 
 
-def _read_path_end(
-    reader: Reader, key: bytes, root_depth: int, depth: int
-) -> tuple[bytes, bytes | None]:
-    """Reads the node at which a path ends. Returns its hash, and the key's value or None.
-
-    A tag gives the kind of node. Tag 1 is the key's own leaf. The others prove that the key is
-    absent: 0 is an empty subtree, 2 is another key's leaf, and 3 is an inner node whose skipped
-    trits differ from the key's.
-    """
-    match reader.number(1):
-        case 0:
-            return _EMPTY, None
-        case 1:
-            total, value = reader.take(8), reader.take(reader.number(2))
-            field = (
-                value
-                if len(value) <= 64
-                else blake3(value, key=b"smt-trie leaf value BLAKE3 key 1").digest()
-            )
-            return _leaf(key, field, depth, total, len(value)), value
-        case 2:
-            other, total, length = reader.take(32), reader.take(8), reader.number(2)
-            need(
-                other != key and _path(other)[root_depth:depth] == _path(key)[root_depth:depth],
-                "the leaf is not in the key's place",
-            )
-            return _leaf(
-                other, reader.take(length if length <= 64 else 32), depth, total, length
-            ), None
-        case tag:
-            skip = reader.number(1)
-            need(
-                tag == 3 and skip <= _SKIP_MAX and depth + skip < _TRITS,
-                "the end of the path is malformed",
-            )
-            skipped, flags, total = reader.take(-(-skip // 5)), reader.number(1), reader.take(8)
-            need(
-                flags < 8 and skipped != _pack(_path(key)[depth : depth + skip]),
-                "the key does not leave the path here",
-            )
-            return blake3(
-                b"".join(_children(reader, flags, 3)) + _inner_tail(depth, skip, total, skipped)
-            ).digest(), None
+def _children(reader: Reader, flags: int) -> list[bytes]:
+    """Reads the hashes of two children. A child whose bit in `flags` is 0 is empty and omitted."""
+    return [reader.take(32) if flags >> place & 1 else _EMPTY for place in range(2)]
 
 
-def _children(reader: Reader, flags: int, count: int) -> list[bytes]:
-    """Reads `count` child hashes. A child whose bit in `flags` is 0 is empty and omitted."""
-    return [reader.take(32) if flags >> place & 1 else _EMPTY for place in range(count)]
-
-
-def _leaf(key: bytes, field: bytes, depth: int, total: bytes, length: int) -> bytes:
-    """Returns a leaf's hash. `field` is the value, or its hash if its `length` exceeds 64."""
-    return blake3(
-        key + field.ljust(64, b"\0") + bytes([2, depth, 0]) + total + little(length, 21)
-    ).digest()
+def _leaf(key: bytes, value: bytes, depth: int, total: bytes) -> bytes:
+    """Returns a leaf's hash. The leaves of a transaction trie have values of at most 64 bytes."""
+    need(len(value) <= 64, "the leaf's value is too long")
+    tail = bytes([2, depth, 0]) + total + little(len(value), 21)
+    return blake3(key + value.ljust(64, b"\0") + tail).digest()
 
 
 def _inner_tail(depth: int, skip: int, total: bytes, skipped: bytes) -> bytes:

@@ -15,7 +15,7 @@ from typing import Any
 import cbor2
 
 from . import form as t
-from .calls import Calls, check_length
+from .calls import Call, Calls, check_length
 from .endpoints import Endpoints, Deadline
 from .error import SmtError, bad_reply, invalid
 from .key import Address, Signer, address_bytes, address_text, digest, split_address
@@ -142,10 +142,9 @@ class Registry:
     ) -> bytes:
         """Calls a method of the registry that `address` selects, and returns the answer as CBOR."""
         registry = await self.address(deadline, beside)
+        call = Call(signer, registry, method, check_length(cbor2.dumps(values)), fuel=FUEL_MAX)
         try:
-            return await self._calls.operate(
-                signer, registry, method, check_length(cbor2.dumps(values)), deadline, FUEL_MAX
-            )
+            return await self._calls.operate(call, deadline)
         except SmtError as error:
             error.message += _ADVICE.get(error.kind, "")
             raise

@@ -13,7 +13,7 @@ from .key import Address, split_address
 
 _T = TypeVar("_T")
 #: Each text in an endpoint's error is truncated to this length.
-_TEXT_CHARACTERS_MAX = 2000
+TEXT_CHARACTERS_MAX = 2000
 #: The maximum number of an error's details that are kept.
 _DETAILS_MAX = 32
 
@@ -100,18 +100,18 @@ class Reply:
             else ()
         )
         details = {
-            name[:_TEXT_CHARACTERS_MAX]: text[:_TEXT_CHARACTERS_MAX]
+            name[:TEXT_CHARACTERS_MAX]: text[:TEXT_CHARACTERS_MAX]
             for name, text in reported
             if isinstance(text, str)
         }
         refused = data.text("kind") == "refused"
-        kind = data.text("kind")[:_TEXT_CHARACTERS_MAX]
+        kind = data.text("kind")[:TEXT_CHARACTERS_MAX]
         return SmtError(
             details.get("refusal", kind) if refused else kind,
-            error.text("message")[:_TEXT_CHARACTERS_MAX],
+            error.text("message")[:TEXT_CHARACTERS_MAX],
             data.flag("retryable") and not refused,
             details,
-            data.text("stage")[:_TEXT_CHARACTERS_MAX] if data.has("stage") else None,
+            data.text("stage")[:TEXT_CHARACTERS_MAX] if data.has("stage") else None,
             refused=refused,
             from_node=True,
         )

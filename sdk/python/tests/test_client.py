@@ -12,7 +12,6 @@ import os
 import re
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
@@ -29,20 +28,21 @@ from smt_client import (
     AsyncSharedObject,
     AsyncWallet,
     Connection,
-    Journal,
     Key,
     Payout,
     SharedObject,
     SmtError,
     Wallet,
     evidence,
+    new_id,
     t,
+    verdict,
 )
+from smt_client.codec import Unproven
 from smt_client.committee import Succession
-from smt_client.journal import Entry
 from smt_client.key import address_text
-from smt_client.payment import Record, Terms
 from smt_client.reply import Reply
+from test_proofs import flipped
 
 sys.path.append(str(Path(__file__).resolve().parents[3] / "node/tests"))
 from system.launcher import Dev  # noqa: E402
@@ -59,10 +59,9 @@ def network(*flags):
 
 
 def setUpModule():
-    global URL, TABLE, FOLDER
+    global URL, TABLE
     if not os.environ.get("SMT_NODE"):
         raise unittest.SkipTest("SMT_NODE names no binary of smt-node")
-    FOLDER = unittest.enterModuleContext(tempfile.TemporaryDirectory())
     URL = unittest.enterModuleContext(network())
     with Connection(URL) as connection:
         TABLE = connection.info()["object"]
@@ -96,7 +95,7 @@ class Blocking(unittest.TestCase):
         self.connection, self.key = self.enterContext(Connection(URL)), Key.make()
         self.table, self.wallet = (
             SharedObject(self.connection, TABLE, self.key),
-            Wallet(self.connection, self.key, FOLDER),
+            Wallet(self.connection, self.key),
         )
 
     def test_answers_that_are_watched_together_belong_to_one_state(self):
@@ -140,28 +139,28 @@ class Blocking(unittest.TestCase):
 
     def test_the_payable_amount_empties_an_account_despite_the_fee(self):
         with network("--public-limits") as url, Connection(url) as connection:
-            wallet = Wallet(connection, self.key, FOLDER)
+            wallet = Wallet(connection, self.key)
             self.assertGreater(wallet.fee(), 0)
             wallet.faucet(wallet.fee() + 5)
             self.assertEqual(wallet.pay(PAYEE, wallet.payable()).amount, 5)
             self.assertEqual((wallet.balance(), wallet.payable()), (0, 0))
 
-    def test_forked_processes_share_a_journal(self):
+    def test_forked_processes_pay_an_id_once(self):
         self.wallet.faucet(100)
+        id = new_id()
 
         def work(_):
-            return self.wallet.pay(PAYEE, 1).id, self.wallet.pay(
-                PAYEE, 10, idempotency_key="one"
-            ).id
+            return self.wallet.pay(PAYEE, 1).id, self.wallet.pay(PAYEE, 10, id=id).id
 
-        keyless, keyed = zip(*in_forks(4, work))
-        self.assertEqual((len(set(keyless)), len(set(keyed)), self.wallet.balance()), (4, 1, 86))
+        own, shared = zip(*in_forks(4, work))
+        self.wallet.pay(PAYEE, 1)
+        self.assertEqual((len(set(own)), len(set(shared)), self.wallet.balance()), (4, 1, 85))
 
-    def test_a_forked_process_refuses_a_journal_in_memory(self):
-        wallet = Wallet(self.connection, self.key, Journal.in_memory())
-        wallet.faucet(100)
-        self.assertEqual([wallet.pay(PAYEE, 1).seq for _ in range(2)], [0, 1])
-        in_forks(1, lambda _: self.assertRaisesRegex(SmtError, "store", wallet.pay, PAYEE, 1))
+    def test_a_clock_that_is_behind_does_not_date_the_id(self):
+        self.wallet.faucet(100)
+        with mock.patch("time.time", lambda: 86_400.0):
+            id = self.connection.new_id(TABLE)
+        self.assertEqual([add(self.table, "late clock", id=id) for _ in range(2)], [1, 1])
 
     def test_a_watch_can_call_when_it_fails_and_ends_when_another_thread_closes(self):
         failures = []
@@ -201,10 +200,7 @@ class Blocking(unittest.TestCase):
                 wallet.faucet(1)
                 print(wallet.pay(sys.argv[2], 1).amount)
             threading.Thread(target=work).start()"""
-        env = os.environ | {
-            "SMT_WALLET_DIR": f"{FOLDER}/default",
-            "PYTHONPATH": str(Path(smt_client.__file__).parents[1]),
-        }
+        env = os.environ | {"PYTHONPATH": str(Path(smt_client.__file__).parents[1])}
         done = subprocess.run(
             [sys.executable, "-c", script, URL, PAYEE],
             env=env,
@@ -213,7 +209,6 @@ class Blocking(unittest.TestCase):
             timeout=60,
         )
         self.assertEqual((done.stdout, done.stderr), ("1\n", ""))
-        self.assertEqual(Path(FOLDER, "default").stat().st_mode & 0o777, 0o700)
 
     def test_the_copy_beside_a_generated_client_has_every_file(self):
         listed = re.search(
@@ -232,12 +227,10 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         self.held, self.arrived = None, asyncio.Event()
         server = await self.enterAsyncContext(serve(self.relay, "127.0.0.1", 0))
         self.url, self.key = f"ws://127.0.0.1:{server.sockets[0].getsockname()[1]}", Key.make()
-        self.connection = await self.enterAsyncContext(
-            AsyncConnection(self.url, journal=f"{FOLDER}/{self.id()}")
-        )
+        self.connection = await self.enterAsyncContext(AsyncConnection(self.url))
         self.table, self.wallet = (
             AsyncSharedObject(self.connection, TABLE, self.key),
-            AsyncWallet(self.connection, self.key, FOLDER),
+            AsyncWallet(self.connection, self.key),
         )
 
     async def relay(self, client):
@@ -251,24 +244,13 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                     await client.send(text)
 
         with contextlib.suppress(ConnectionClosed):
-            async with connect(URL, proxy=None) as node:
+            async with connect(URL, proxy=None, max_size=None) as node:
                 answering = asyncio.gather(answer(node), return_exceptions=True)
                 async for text in client:
                     if (call := json.loads(text))["method"] == self.held:
                         hidden.add(call["id"])
                     await node.send(text)
             await answering
-
-    async def test_a_wallet_inherits_the_journal_of_its_connection(self):
-        named = AsyncWallet(self.connection, self.key, f"{FOLDER}/{self.id()}")
-        await named.faucet(1000)
-        self.held = "smt_submitTransaction"
-        paying = asyncio.create_task(named.pay(PAYEE, 1))
-        await asyncio.wait_for(self.arrived.wait(), 30)
-        paying.cancel()
-        await asyncio.gather(paying, return_exceptions=True)
-        self.assertEqual(len(await AsyncWallet(self.connection, self.key).open_payments()), 1)
-        self.assertEqual(await self.wallet.open_payments(), [])
 
     async def stuck(self, method, work):
         """Returns a task that has sent a call of `method`, which the node has run."""
@@ -278,30 +260,21 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         self.held = None
         return task
 
-    async def test_a_cancelled_payment_is_continued_but_one_under_way_is_not(self):
+    async def test_an_interrupted_payment_is_found_by_its_id(self):
         await self.wallet.faucet(100)
-        first = await self.stuck("smt_submitTransaction", self.wallet.pay(PAYEE, 1))
-        second = await self.wallet.pay(PAYEE, 1)
-        self.assertEqual(
-            (second.seq, second.replayed, await self.wallet.finish_payments()), (1, False, [])
-        )
+        id = new_id()
+        first = await self.stuck("smt_submitTransaction", self.wallet.pay(PAYEE, 1, id=id))
+        # The cancellation does not wait for the payment that is stuck.
+        self.assertEqual((await self.wallet.cancel(id)).state, "paid")
         first.cancel()
         await asyncio.wait([first])
-        again = await self.wallet.pay(PAYEE, 1)
-        self.assertEqual(
-            (
-                again.seq,
-                again.replayed,
-                await self.wallet.open_payments(),
-                await self.wallet.balance(),
-            ),
-            (0, True, [], 98),
-        )
+        again = await self.wallet.pay(PAYEE, 1, id=id)
+        self.assertEqual((again.seq, again.replayed, await self.wallet.balance()), (0, True, 99))
 
     async def test_closing_tells_what_is_signed_from_what_is_not(self):
         await self.wallet.faucet(100)
         signed = await self.stuck(
-            "smt_submitTransaction", self.wallet.pay(PAYEE, 1, idempotency_key="a")
+            "smt_submitTransaction", self.wallet.pay(PAYEE, 1, id=(id := new_id()))
         )
         self.held = "smt_submitTransaction"
         unsigned = asyncio.create_task(self.wallet.pay(PAYEE, 2))
@@ -309,17 +282,15 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         await self.connection.close()
         errors = await asyncio.gather(signed, unsigned, return_exceptions=True)
         self.assertEqual([error.kind for error in errors], ["outcome_unknown", "closed"])
-        self.assertEqual(errors[0].details["idempotency_key"], "a")
+        self.assertEqual([error.details["signed"] for error in errors], [True, False])
+        self.assertEqual(errors[0].details["request_id"], id)
 
-    async def test_a_cancelled_call_stays_open_and_runs_once(self):
-        call = await self.stuck("smt_submitOperation", add(self.table, "cancelled"))
-        self.assertEqual(await self.connection.finish_calls(), [])
+    async def test_an_interrupted_call_is_found_by_its_id(self):
+        id = new_id()
+        call = await self.stuck("smt_submitOperation", add(self.table, "cancelled", id=id))
         call.cancel()
         await asyncio.wait([call])
-        self.assertEqual([answer for _, answer in await self.connection.finish_calls()], [b"\x01"])
-        self.assertEqual(
-            (await self.connection.open_calls(), await add(self.table, "cancelled")), ([], 2)
-        )
+        self.assertEqual([await add(self.table, "cancelled", id=id) for id in (id, None)], [1, 2])
 
     async def test_concurrent_calls_run_in_order_and_a_stream_loses_none_to_cancellation(self):
         async with self.table.operations() as operations:
@@ -345,28 +316,10 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                 return key.sign(id)
 
         await self.wallet.faucet(2000)
-        payouts = [Payout(payee=PAYEE, amount=1, idempotency_key=str(at)) for at in range(1002)]
-        results = await AsyncWallet(self.connection, Tiring(), Journal.in_memory()).pay_many(
-            payouts, timeout=120
-        )
+        payouts = [Payout(payee=PAYEE, amount=1, id=new_id()) for _ in range(1002)]
+        results = await AsyncWallet(self.connection, Tiring()).pay_many(payouts, timeout=120)
         self.assertEqual([paid.seq for paid in results[:1000]], list(range(1000)))
         self.assertEqual([error.kind for error in results[1000:]], ["signer_failed"] * 2)
-
-    async def test_a_search_ends_at_a_restart_only_with_an_old_receipt(self):
-        await self.wallet.faucet(100)
-        paid = await self.wallet.pay(PAYEE, 1, idempotency_key="rent")
-        journal, ancestor = Journal.in_memory(), "00" * 32
-        record = Record(7, self.key.public_key, 0, Terms(bytes(32), 1, b""), 0)
-        entry, old = Entry(record, record.encode() + bytes(64), None), journal.store(ancestor)
-        await old.record([entry])
-        (await self.connection.network()).ancestors.append(ancestor)
-        wallet = AsyncWallet(self.connection, self.key, journal)
-        pruned = SmtError("pruned", "deleted", from_node=True)
-        with mock.patch.object(evidence.Evidence, "receipts", side_effect=pruned):
-            with self.assertRaisesRegex(SmtError, "stopped at seq 0"):
-                await wallet.pay(PAYEE, 1, idempotency_key="rent")
-            await old.settle([(entry, paid.receipt)])
-            self.assertEqual((await wallet.pay(PAYEE, 1, idempotency_key="new")).seq, 1)
 
     async def test_a_closed_committee_cannot_refuse_a_payment(self):
         await self.wallet.faucet(100)
@@ -380,6 +333,20 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
             with self.assertRaisesRegex(SmtError, "has closed"):
                 await evidence.reply_to(endpoint, known, paid)
 
+    async def test_a_verdict_counts_only_undamaged_for_its_call_and_from_an_open_committee(self):
+        known, id = await self.connection.network(), new_id()
+        with mock.patch.object(verdict, "verify", wraps=verdict.verify) as verify:
+            await add(self.table, "verdict", id=id)
+        _, genuine, object, caller, lane, expiry = verify.call_args.args
+        call = [object, caller, lane, expiry]
+        for wrong in [*flipped(genuine), genuine + b"\0"]:
+            self.assertRaises(Unproven, verdict.verify, known, wrong, *call)
+        for at, other in enumerate([caller, object, lane ^ 1, expiry + 1]):
+            others = [*call[:at], other, *call[at + 1 :]]
+            self.assertRaises(Unproven, verdict.verify, known, genuine, *others)
+        with mock.patch.object(Succession, "closing", return_value="a later header"):
+            self.assertRaisesRegex(Unproven, "has closed", verdict.verify, known, genuine, *call)
+
     async def test_an_asynchronous_signer_pays_and_the_payee_sees_it(self):
         key, payee = self.key, Key.make()
 
@@ -391,10 +358,8 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                 return key.sign(id)
 
         await self.wallet.faucet(100)
-        paid = await AsyncWallet(self.connection, Remote(), FOLDER).pay(
-            payee.address("smtdev"), 7, b"\xff"
-        )
-        came = await AsyncWallet(self.connection, payee, FOLDER).incoming().next(30)
+        paid = await AsyncWallet(self.connection, Remote()).pay(payee.address("smtdev"), 7, b"\xff")
+        came = await AsyncWallet(self.connection, payee).incoming().next(30)
         self.assertEqual((came.id, came.amount, came.memo), (paid.id, 7, b"\xff"))
         self.assertEqual(
             {entry.direction: entry.amount async for entry in self.wallet.history()},

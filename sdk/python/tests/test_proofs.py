@@ -4,17 +4,26 @@ example of the book."""
 import asyncio
 import json
 import re
+import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
-from smt_client import Journal, Key, Network, SmtError, proofs, t
+from smt_client import Key, Network, SmtError, babyjub, evidence, new_id, proofs, t
 from smt_client.codec import Reader, Unproven
-from smt_client.committee import Committee, HandOver, Header, Succession, read_members
-from smt_client.evidence import Evidence
-from smt_client.key import address_bytes, digest, is_signed
+from smt_client.committee import (
+    Committee,
+    HandOver,
+    Header,
+    Succession,
+    read_members,
+    read_signatures,
+)
+from smt_client.key import address_bytes, address_text, digest, is_signed
 from smt_client.network import genesis_hash
 from smt_client.poseidon import poseidon
 from smt_client.reply import Reply
+from smt_client.request import parse_id, time_us
 
 ROOT = Path(__file__).parents[3]
 EXAMPLE = dict(
@@ -68,6 +77,22 @@ class Primitives(unittest.TestCase):
             self.assertEqual(is_signed(*signed), case["valid"], case["what"])
         for weak in map(bytes.fromhex, cases["weak"]):
             self.assertFalse(is_signed(weak, bytes(32), weak + bytes(32)))
+
+    def test_babyjub_signatures_count_exactly_if_circomlib_accepts_them(self):
+        cases = vectors("consensus/crypto/vectors/babyjub.json")
+        for case in cases["signatures"] + cases["verdicts"]:
+            key, signature = bytes.fromhex(case["public"]), bytes.fromhex(case["signature"])
+            is_valid = babyjub.is_signed(key, int(case["message"]), signature)
+            self.assertEqual(is_valid, case.get("valid", True), case)
+
+    def test_an_id_is_a_uuid_of_version_7_in_its_usual_form(self):
+        # This is the example of RFC 9562.
+        id = "017F22E2-79B0-7CC3-98C4-DC0C0C07398F"
+        self.assertEqual(time_us(parse_id(id)), 1_645_557_742_000_000)
+        self.assertAlmostEqual(time_us(parse_id(new_id())) / 1e6, time.time(), delta=60)
+        others = [id.replace(*change) for change in [("-7C", "-4C"), ("-98", "-C8"), ("-", "")]]
+        for wrong in [*others, re.sub("[^-]", "0", id), id + "\n", "order 1041", None]:
+            self.assertRaisesRegex(SmtError, "bad_id", parse_id, wrong)
 
     def test_the_genesis_hash_covers_the_file(self):
         file, headers = (
@@ -144,9 +169,7 @@ class Headers(unittest.TestCase):
         ]
         reader = Reader(bytes.fromhex(RECORDS["header"]["certified"]))
         self.header, _links = Header.read(reader), reader.count(0)
-        self.signatures = [
-            (reader.number(1), reader.take(128)[:64]) for _ in range(reader.number(4))
-        ]
+        self.signatures = read_signatures(reader)
 
     def test_a_header_needs_a_quorum_of_different_replicas(self):
         self.succession.check_header(self.header, self.signatures)
@@ -157,6 +180,7 @@ class Headers(unittest.TestCase):
             [first, first],
             [first, (second[0], first[1])],
             [first, (3, second[1])],
+            [first, (second[0], second[1][:64] + first[1][64:])],
         ):
             self.assertRaises(Unproven, self.succession.check_header, self.header, wrong)
 
@@ -170,38 +194,28 @@ class Headers(unittest.TestCase):
     def test_no_hand_over_can_be_left_out(self):
         self.assertRaises(Unproven, self.succession.follow, self.hand_overs[1:])
 
-    def test_a_wallet_fetches_hand_overs_and_remembers_them(self):
-        store, last = Journal.in_memory().store(""), self.hand_overs[1]
+    def test_only_a_certified_header_moves_the_time_of_ids(self):
+        last, known = self.hand_overs[1], network()
         signatures = [
-            {"replica": replica, "ed25519": signature.hex()}
-            for replica, signature in last.signatures
+            {"replica": replica, "ed25519": both[:64].hex(), "jub": both[64:].hex()}
+            for replica, both in last.signatures
         ]
-        header = last.encoding[: len(RECORDS["header"]["bytes"]) // 2].hex()
+        header = last.encoding[: len(RECORDS["header"]["bytes"]) // 2]
 
-        class Endpoint:
-            async def ask(self, method, **params):
-                return Reply(
-                    {
-                        "hand_overs": RECORDS["seats"]["hand_overs"],
-                        "header": header,
-                        "signatures": signatures,
-                        "proof": "",
-                    }
-                )
+        def lead(header):
+            fields = {"header": header.hex(), "signatures": signatures, **RECORDS["seats"]}
+            endpoint = mock.Mock(ask=mock.AsyncMock(return_value=Reply(fields)))
+            with mock.patch("smt_client.evidence.time", time=lambda: 0):
+                return asyncio.run(evidence.lead(endpoint, known, address_text(PAYER, "smtdev")))
 
-        # The header counts, so it is the proof that fails.
-        self.assertRaisesRegex(
-            SmtError,
-            "cut short",
-            asyncio.run,
-            Evidence(Endpoint(), network(), store, PAYER).next_seq(),
-        )
-        asyncio.run(Evidence(None, restarted := network(), store, PAYER).recall())
-        self.assertEqual(restarted.succession(0).hand_overs, self.hand_overs)
+        self.assertEqual(lead(header), last.header.time_us / 1e6)
+        time_at = header.index(last.header.time_us.to_bytes(8, "little"), 129)
+        later = header[:time_at] + b"\x7f" * 8 + header[time_at + 8 :]
+        self.assertRaisesRegex(SmtError, "bad_reply", lead, later)
 
 
 class Proofs(unittest.TestCase):
-    def test_every_kind_of_path_leads_to_its_root(self):
+    def test_only_the_path_to_a_present_key_verifies(self):
         tries = {trie["name"]: trie for trie in vectors("trie/vectors/roots.json")}
         for case in vectors("trie/vectors/proofs.json"):
             trie, proof, key = (
@@ -209,26 +223,22 @@ class Proofs(unittest.TestCase):
                 bytes.fromhex(case["encoded"]),
                 bytes.fromhex(case["key"]),
             )
-            value = proofs.trie_value(proof, bytes.fromhex(trie["hash"]), key, trie["root_depth"])
-            self.assertEqual(value is not None, case["kind"] == "included", case)
-
-    def test_an_account_proof_gives_the_next_seq_of_its_account_only(self):
-        proof, root = example("account proof"), example("state root")
-        self.assertEqual(proofs.account(proof, root, PAYER, 0), (5000, 1))
-        self.assertEqual(proofs.account(example("absence proof"), root, b"\xee" * 32, 0), (0, 0))
-        for wrong in [*flipped(proof), example("absence proof")]:
-            self.assertRaises(Unproven, proofs.account, wrong, root, PAYER, 0)
+            path = proof, bytes.fromhex(trie["hash"]), key, trie["root_depth"]
+            try:
+                proofs.trie_value(*path)
+                self.assertEqual(case["kind"], "included", case)
+            except Unproven as error:
+                self.assertTrue(case["kind"] != "included" or "too long" in str(error), case)
 
     def test_a_seq_proof_names_what_has_taken_its_seq_only(self):
-        taken, skipped, root = (
-            example("seq proof of seq 0"),
-            example("seq proof of seq 1"),
-            example("state root of the seq proofs"),
-        )
-        self.assertEqual(proofs.consumer(taken, root, 3, PAYER, 0), example("id"))
-        self.assertIsNone(proofs.consumer(skipped, root, 3, PAYER, 1))
+        def value(proof, seq):
+            slot = proofs.SlotProof.read(Reader(proof), example("state root of the seq proofs"), 3)
+            return slot.value(proofs.slot_key(PAYER, seq))
+
+        taken, skipped = example("seq proof of seq 0"), example("seq proof of seq 1")
+        self.assertEqual([value(taken, 0), value(skipped, 1)], [b"\0" + example("id"), b"\1"])
         for wrong in [*flipped(taken), skipped]:
-            self.assertRaises(Unproven, proofs.consumer, wrong, root, 3, PAYER, 0)
+            self.assertRaises(Unproven, value, wrong, 0)
 
 
 class Texts(unittest.TestCase):

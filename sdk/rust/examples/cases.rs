@@ -13,10 +13,9 @@ use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
 use smt_client::blocking::{Connection, Iter, PresenceSession, Wallet, rows};
 use smt_client::{
-    Address, ByteArray, Bytes, Event, Gas, Key, Operation, Pay, Payment, Payout, Result, Signer,
-    Signing,
+    Address, ByteArray, Bytes, Event, Gas, Key, Operation, Payment, Payout, RequestId, Result,
+    Signer, Signing, Stage,
 };
-use std::path::Path;
 use std::time::{Duration, Instant};
 use std::{fs, io, thread};
 
@@ -28,8 +27,10 @@ fn main() {
     for line in io::stdin().lines() {
         let reply = match runner.run(&Step(serde_json::from_str(&line.unwrap()).unwrap())) {
             Ok(value) => json!({ "gives": value }),
-            Err(smt_client::Error { kind, message, retryable, refused, details, .. }) => {
-                json!({ "fails": kind, "message": message, "retryable": retryable, "refused": refused, "details": details })
+            Err(smt_client::Error {
+                kind, message, retryable, is_final, refused, details, ..
+            }) => {
+                json!({ "fails": kind, "message": message, "retryable": retryable, "final": is_final, "refused": refused, "details": details })
             }
         };
         println!("{reply}");
@@ -46,13 +47,16 @@ impl Step {
     fn number(&self, at: usize) -> u64 {
         self.0[at].as_u64().unwrap()
     }
+
+    fn id(&self, at: usize) -> Result<Option<RequestId>> {
+        Ok(self.0[at].as_str().map(str::parse).transpose()?)
+    }
 }
 
 #[derive(Default)]
 struct Runner {
     client: Option<Client>,
     timeout: Option<Duration>,
-    period: Option<Duration>,
     watched: Option<Iter<i32>>,
     callers: Option<Iter<(Address, i32)>>,
     session: Option<PresenceSession<String>>,
@@ -77,9 +81,6 @@ impl Client {
         );
         if let Some(genesis) = options["genesis"].as_str() {
             builder = builder.genesis_hex(genesis);
-        }
-        if options["calls"] == true {
-            builder = builder.journal(Path::new(text("folder")));
         }
         let key = Key::import(text("secret"))?;
         let signer: Box<dyn Signer> = match text("signer") {
@@ -121,7 +122,7 @@ impl Runner {
                 self.client = Some(Client::new(&step.0[1])?);
             }
             "timeout" => self.timeout = step.0[1].as_u64().map(Duration::from_millis),
-            "period" => self.period = step.0[1].as_u64().map(Duration::from_millis),
+            "new id" => return Ok(json!(smt_client::new_id().to_string())),
             "close" => self.client().connection.close(),
             "watch" => self.watched = Some(self.sampler().total().watch()),
             "follow" => self.operations = Some(self.sampler().operations(step.0[1].as_u64())?),
@@ -206,7 +207,7 @@ impl Runner {
             }
             "total" => json!(sampler.total().get()?),
             "confirmed total" => json!(sampler.total().confirmed()?),
-            "add" => json!(sampler.add(step.0[1].as_i64().unwrap() as i32)?),
+            "add" => json!(sampler.with_id(step.id(2)?).add(step.0[1].as_i64().unwrap() as i32)?),
             "add without key" => json!(Sampler::new(&connection, client.object, None).add(1)?),
             "add together" => {
                 let mut options = client.options.clone();
@@ -216,7 +217,7 @@ impl Runner {
                 totals.sort();
                 json!(totals)
             }
-            "refuse" => json!(sampler.refuse(step.text(1))?),
+            "refuse" => json!(sampler.with_id(step.id(2)?).refuse(step.text(1))?),
             "ring" => json!(sampler.ring(step.text(1), step.number(2) as u8)?),
             "paid" => json!(sampler.paid(step.text(1)).get()?),
             "watch many" => {
@@ -249,8 +250,7 @@ impl Runner {
             }
             "buy" => {
                 let amount = step.0[2].as_u64().unwrap_or(0);
-                let pay = step.0[3].as_str().map_or(Pay::new(amount), |key| Pay::once(key, amount));
-                json!(sampler.buy(step.number(1), pay)?)
+                json!(sampler.with_id(step.id(3)?).buy(step.number(1), amount)?)
             }
             "pay out" => json!(sampler.pay_out(step.text(1).parse()?, step.number(2))?),
             "simulate add" => {
@@ -269,29 +269,20 @@ impl Runner {
                 step.number(2),
                 &*client.signer
             )?),
-            "open calls" => json!(connection.open_calls()?.len()),
-            "finish calls" => {
-                let outcomes = connection.finish_calls()?.into_iter();
-                outcomes.map(|(_, outcome)| answer(outcome.map(|outcome| outcome.answer))).collect()
-            }
+            "new id near" => json!(connection.new_id(step.text(1).parse()?).to_string()),
             _ => self.use_wallet(step)?,
         })
     }
 
     fn use_wallet(&self, step: &Step) -> Result<Value> {
         let (connection, client) = (self.connection(), self.client());
-        let (signer, folder) = (&*client.signer, client.options["folder"].as_str().map(Path::new));
-        let period = self.period.unwrap_or(smt_client::send::IDEMPOTENCY_PERIOD);
-        let wallet = || Wallet::new(&connection, signer, folder).with_idempotency_period(period);
+        let signer = &*client.signer;
+        let wallet = || Wallet::new(&connection, signer);
         // The terms begin at `at`.
-        let pay = |at: usize, wait: Option<smt_client::Stage>| {
+        let pay = |wallet: Wallet, at: usize, wait: Option<Stage>| {
             let (payee, amount, memo) =
                 (step.text(at).parse()?, step.number(at + 1), step.text(at + 2));
-            let paid = match step.0[5].as_str() {
-                Some(key) => wallet().pay_once(key, payee, amount, memo, wait),
-                None => wallet().pay(payee, amount, memo, wait),
-            };
-            paid.map(payment)
+            wallet.pay(payee, amount, memo, step.id(5)?, wait).map(payment)
         };
         Ok(match step.text(0) {
             "faucet" => json!(wallet().faucet(step.number(1))?),
@@ -299,21 +290,26 @@ impl Runner {
                 let near = step.0[3].as_str().map(str::parse).transpose()?;
                 let connection = near.map_or(connection.clone(), |near| connection.near(near));
                 json!(
-                    Wallet::new(&connection, signer, folder)
-                        .buy_gas(step.text(1).parse()?, step.number(2))
+                    Wallet::new(&connection, signer)
+                        .buy_gas(step.text(1).parse()?, step.number(2), None)
                         .map(drop)?
                 )
             }
             "buy storage" => {
-                json!(wallet().buy_storage(step.text(1).parse()?, step.number(2)).map(drop)?)
+                json!(wallet().buy_storage(step.text(1).parse()?, step.number(2), None).map(drop)?)
             }
             "payable" => json!(wallet().payable()?),
             "balance" => json!(wallet().balance()?),
-            "pay" => pay(1, serde_json::from_value(step.0[4].clone()).unwrap())?,
+            "pay" => pay(wallet(), 1, serde_json::from_value(step.0[4].clone()).unwrap())?,
             "pay many" => {
                 let outcomes = wallet().pay_many(&payouts(step)?)?.into_iter();
                 outcomes
-                    .map(|paid| paid.map_or_else(|error| json!({ "fails": error.kind }), payment))
+                    .map(|paid| {
+                        paid.map_or_else(
+                            |error| json!({ "fails": error.kind, "final": error.is_final }),
+                            payment,
+                        )
+                    })
                     .collect()
             }
             "time many" => {
@@ -323,31 +319,23 @@ impl Runner {
             }
             "time each" => {
                 let (wallet, payouts, start) = (wallet(), payouts(step)?, Instant::now());
-                for Payout { payee, amount, memo, idempotency_key } in payouts {
-                    wallet.pay_once(&idempotency_key, payee, amount, memo, None)?;
+                for Payout { payee, amount, memo, id } in payouts {
+                    wallet.pay(payee, amount, memo, id, None)?;
                 }
                 json!(start.elapsed().as_secs_f64() * 1e3)
             }
             "pay together" => {
-                json!(together(step.number(1), |_| pay(2, Some(smt_client::Stage::Final)))?)
+                // Wallets on one connection would take turns, so each gets its own.
+                let device = || {
+                    Ok::<_, smt_client::Error>(Wallet::new(
+                        &Client::new(&client.options)?.connection,
+                        signer,
+                    ))
+                };
+                json!(together(step.number(1), |_| pay(device()?, 2, Some(Stage::Final)))?)
             }
-            "open payments" => {
-                let open = wallet().open_payments()?.into_iter().map(|open| {
-                    json!({
-                        "id": open.id, "payee": open.payee.to_string(), "amount": open.amount,
-                        "memo": String::from_utf8_lossy(&open.memo), "seq": open.seq, "key": open.idempotency_key,
-                    })
-                });
-                open.collect()
-            }
-            "finish payments" => {
-                let outcomes = wallet().finish_payments()?.into_iter();
-                outcomes
-                    .map(|(_, paid)| {
-                        paid.map_or_else(|error| json!({ "fails": error.kind }), payment)
-                    })
-                    .collect()
-            }
+            "cancel" => state(wallet().cancel(step.text(1).parse()?)?),
+            "revoke" => state(wallet().revoke(step.text(1).parse()?)?),
             "history" => {
                 json!(wallet().history()?.map(|entry| Ok(entry?.id)).collect::<Result<Vec<_>>>()?)
             }
@@ -372,16 +360,11 @@ impl Runner {
     }
 }
 
-/// A step's list, in which each payout is `[payee, amount, memo, key]`.
+/// A step's list, in which each payout is `[payee, amount, memo, id]`.
 fn payouts(step: &Step) -> Result<Vec<Payout>> {
     let payout = |fields: Step| {
-        let (memo, idempotency_key) = (fields.text(2).into(), fields.text(3).into());
-        Ok(Payout {
-            payee: fields.text(0).parse()?,
-            amount: fields.number(1),
-            memo,
-            idempotency_key,
-        })
+        let (payee, id) = (fields.text(0).parse()?, fields.text(3).parse()?);
+        Ok(Payout { payee, amount: fields.number(1), memo: fields.text(2).into(), id })
     };
     step.0[1].as_array().unwrap().iter().cloned().map(Step).map(payout).collect()
 }
@@ -431,10 +414,15 @@ fn answer(answer: Result<Vec<u8>>) -> String {
 fn payment(paid: Payment) -> Value {
     json!({
         "id": paid.id, "payer": paid.payer.to_string(), "payee": paid.payee.to_string(), "amount": paid.amount,
-        "memo": paid.memo_text(), "seq": paid.seq, "receipt": hex::encode(&paid.receipt), "key": paid.idempotency_key,
+        "memo": paid.memo_text(), "seq": paid.seq, "receipt": hex::encode(&paid.receipt), "request_id": paid.request_id.map(|id| id.to_string()),
         "replayed": paid.replayed, "cursor": paid.cursor, "answer": paid.answer.as_ref().map(hex::encode),
         "refusal": paid.refusal.as_ref().map(|refusal| &refusal.kind),
     })
+}
+
+fn state(Payment { id, request_id, seq, state, .. }: Payment) -> Value {
+    let request_id = request_id.map(|id| id.to_string());
+    json!({ "id": id, "request_id": request_id, "seq": seq, "state": state.word() })
 }
 
 fn operation(

@@ -10,12 +10,13 @@
 //! connection counts its failovers, and this count is called the *turn*. A request reads the turn
 //! before an attempt. After a failure, the request fails over only if the turn is still the same.
 
+mod attempts;
 mod builder;
 mod download;
 mod round;
 
+pub(crate) use attempts::{Attempts, Setback};
 pub use builder::Builder;
-pub use round::Round;
 
 use crate::error::{bad_reply, digest_field, field, unreadable};
 use crate::key::random;
@@ -26,12 +27,11 @@ use crate::url::EndpointUrl;
 use crate::watchdog::{SWITCHES_MAX, Switches};
 use crate::{Address, Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
-use smt_types::Payer;
 use smt_types::genesis::MAX_GENESIS_BYTES;
+use smt_types::{Payer, ShardAddress};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 use tokio::sync::{OnceCell, watch};
 use tokio::time::{self, Instant};
@@ -73,14 +73,11 @@ pub struct Connection {
     timeout: Option<Duration>,
     /// The signer that logs in when a request needs a login.
     reader: Option<Checked>,
-    journal: Option<Arc<Path>>,
     /// If set, new objects join the family of this address. A family is a group of objects that can
     /// call each other directly.
     pub(crate) near: Option<Address>,
     /// Whose gas pays for calls of objects other than the registry.
     pub(crate) payer: Payer,
-    /// Whether a call is signed even if an equal one was turned away and may still run.
-    pub(crate) signs_again: bool,
 }
 
 /// The state that all clones of a connection share.
@@ -99,7 +96,14 @@ struct Inner {
     is_closed: watch::Sender<bool>,
     /// For each shared object in use, the highest ordinal seen and the callers' lanes.
     objects: Objects,
+    /// For each paying account, the lock with which its payments take turns.
+    queues: Mutex<BTreeMap<Address, Weak<tokio::sync::Mutex<()>>>>,
+    clock_lags: ClockLags,
 }
+
+/// For each shard, when this device's clock was last compared with the shard's time, and by how
+/// many microseconds it was behind.
+pub(crate) type ClockLags = Mutex<BTreeMap<ShardAddress, (Instant, u64)>>;
 
 /// The current link and the state of failover.
 #[derive(Default)]
@@ -140,7 +144,7 @@ impl Connection {
         Connection::builder(endpoints).build()
     }
 
-    /// Returns a builder, with which you can set options such as the genesis hash and a journal.
+    /// Returns a builder, with which you can set options such as the genesis hash.
     pub fn builder(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Builder {
         Builder::new(endpoints)
     }
@@ -160,13 +164,6 @@ impl Connection {
         Connection { reader: Some(Checked::new(signer)), ..self.clone() }
     }
 
-    /// Returns a handle to this connection that stores its calls in `folder`. See
-    /// [`Builder::journal`].
-    #[must_use]
-    pub fn with_journal(&self, folder: &Path) -> Connection {
-        Connection { journal: Some(folder.into()), ..self.clone() }
-    }
-
     /// Returns a handle to this connection that publishes programs in the shard of `address`, and
     /// creates objects in the family of `address`. Only objects of one family can call each other
     /// directly.
@@ -180,13 +177,6 @@ impl Connection {
     #[must_use]
     pub fn with_own_gas(&self) -> Connection {
         Connection { payer: Payer::Caller, ..self.clone() }
-    }
-
-    /// Returns a handle to this connection that signs a new call even if an equal one was turned
-    /// away, and forgets the old one. Until that expires, a faulty endpoint can run both.
-    #[must_use]
-    pub fn signing_again(&self) -> Connection {
-        Connection { signs_again: true, ..self.clone() }
     }
 
     /// Like [`Builder::network`], for a caller that learns the network only after connecting. It
@@ -370,42 +360,21 @@ impl Connection {
         self.inner.endpoints.len()
     }
 
-    /// Returns the indices of the endpoints other than `index`, beginning with the next. A URL that
-    /// is listed twice counts once. Failover has the same order, so the one just left comes last.
-    pub(crate) fn other_endpoints(&self, index: usize) -> Vec<usize> {
-        let urls = &self.inner.endpoints;
-        let is_other = |at: &usize| urls[*at] != urls[index] && !urls[..*at].contains(&urls[*at]);
-        (index..urls.len()).chain(0..index).filter(is_other).collect()
-    }
-
-    /// Sends one request to an endpoint on a socket of its own, so that watches are not disturbed.
-    /// Fails with `unreachable` if that socket does not open within `limit`, and with `timeout` if
-    /// only the reply is missing by then.
-    pub(crate) async fn call_aside(
-        &self,
-        index: usize,
-        method: &str,
-        params: &Value,
-        limit: Duration,
-    ) -> Result<Value> {
-        let end = Instant::now() + limit;
-        let opening = self.open(index, &self.inner.endpoints[index], None);
-        let link = self.within(end, opening).await;
-        let link = link.map_err(|error| Error::transient("unreachable", error.message))?;
-        self.within(end, link.socket.call(method, params, None)).await
-    }
-
     pub(crate) fn objects(&self) -> &Objects {
         &self.inner.objects
     }
 
-    /// Returns the folder in which calls are stored until their caller has received the outcome.
-    pub(crate) fn journal(&self) -> Option<&Path> {
-        self.journal.as_deref()
+    /// Returns the lock with which the payments of `payer` take turns.
+    pub(crate) fn queue(&self, payer: Address) -> Arc<tokio::sync::Mutex<()>> {
+        let mut queues = lock(&self.inner.queues);
+        queues.retain(|_, queue| queue.strong_count() > 0);
+        let queue = queues.get(&payer).and_then(Weak::upgrade).unwrap_or_default();
+        queues.insert(payer, Arc::downgrade(&queue));
+        queue
     }
 
-    pub(crate) fn without_journal(&self) -> Connection {
-        Connection { journal: None, ..self.clone() }
+    pub(crate) fn clock_lags(&self) -> &ClockLags {
+        &self.inner.clock_lags
     }
 
     pub(crate) fn reader(&self) -> Option<&Checked> {

@@ -1,7 +1,9 @@
 //! The client library's error type, and helpers that extract errors and fields from a node's JSON
 //! replies. Replies are untrusted, so a malformed field yields the error `bad_reply`.
 
+use crate::{Payment, Refusal, RequestId};
 use serde_json::Value;
+use smt_types::Canonical;
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
@@ -25,12 +27,18 @@ pub struct Error {
     pub message: String,
     /// Whether the same call can succeed later.
     pub retryable: bool,
+    /// Whether it is proven that the payment or call can never happen, or that an object has
+    /// refused it for good. An endpoint's word never makes an error final. After any other error,
+    /// keep the request id.
+    pub is_final: bool,
     /// Whether the object's program refused the call, and so chose the kind.
     pub refused: bool,
     /// Machine-readable details. If the operation has run, they include its `ordinal`.
     pub details: BTreeMap<String, String>,
     /// If the error concerns a payment, the stage that it has reached, such as `certified`.
     pub stage: Option<String>,
+    /// The verified payment that has used the request id, if the error comes from one.
+    pub payment: Option<Box<Payment>>,
 }
 
 impl Error {
@@ -50,9 +58,56 @@ impl Error {
         Error { retryable: true, ..Error::new(kind, message) }
     }
 
+    /// Creates an error that is final.
+    pub(crate) fn proven(kind: &str, message: impl Into<String>) -> Error {
+        Error { is_final: true, ..Error::new(kind, message) }
+    }
+
+    /// Creates the error for a request that has got no answer. `cause` is the last attempt's error.
+    pub(crate) fn outcome_unknown(cause: Error) -> Error {
+        let error = Error::transient("outcome_unknown", format!("the outcome is unknown: {cause}"));
+        Error { stage: cause.stage, details: cause.details, ..error }
+            .with("cause", cause.kind)
+            .with("reason", cause.message)
+    }
+
+    /// Adds the id of the request that has failed, and whether this call has signed an attempt.
+    pub(crate) fn of_request(mut self, id: Option<RequestId>, is_signed: bool) -> Error {
+        if self.is(&["outcome_unknown"]) {
+            let is_offline = |kind: &&String| {
+                ["closed", "unreachable", "wrong_network"].contains(&kind.as_str())
+            };
+            match self.details.get("cause").filter(is_offline) {
+                Some(kind) if !is_signed && self.payment.is_none() => self.kind.clone_from(kind),
+                _ => {}
+            }
+            self.message.push_str(". Repeat with the same id, or cancel it if it is a payment's");
+        }
+        self.details.extend(id.map(|id| ("request_id".into(), id.to_string())));
+        self.with("signed", is_signed)
+    }
+
+    /// Adds the verified payment that has used the request id.
+    pub(crate) fn with_payment(self, payment: Payment) -> Error {
+        let error = self.with("id", &payment.id).with("seq", payment.seq);
+        Error { payment: Some(payment.into()), ..error }
+    }
+
+    /// Adds a detail.
+    pub(crate) fn with(mut self, name: &str, value: impl ToString) -> Error {
+        self.details.insert(name.into(), value.to_string());
+        self
+    }
+
     /// Returns the detail called `name`, if it is present and is a number.
     pub(crate) fn number(&self, name: &str) -> Option<u64> {
         self.details.get(name)?.parse().ok()
+    }
+}
+
+impl From<Refusal> for Error {
+    fn from(Refusal { kind, text }: Refusal) -> Error {
+        Error { refused: true, ..Error::new(&kind, text) }
     }
 }
 
@@ -63,7 +118,6 @@ impl Error {
 /// becomes the kind, and the error is not retryable.
 pub(crate) fn check(reply: &Value) -> Result<()> {
     let Some(error) = reply.get("error") else { return Ok(()) };
-    let shorten = |text: &str| text.chars().take(TEXT_CHARACTERS_MAX).collect::<String>();
     let (text, data) = (|value: &Value| value.as_str().map(shorten), &error["data"]);
     let (Some(kind), Some(message), Some(retryable)) =
         (text(&data["kind"]), text(&error["message"]), data["retryable"].as_bool())
@@ -80,7 +134,13 @@ pub(crate) fn check(reply: &Value) -> Result<()> {
         message,
         details,
         stage: text(&data["stage"]),
+        ..Error::default()
     })
+}
+
+/// Truncates a text from the endpoint.
+pub(crate) fn shorten(text: &str) -> String {
+    text.chars().take(TEXT_CHARACTERS_MAX).collect()
 }
 
 /// Parses the field `name` of a reply, which may be a JSON string or number.
@@ -107,6 +167,19 @@ pub(crate) fn list_field<T>(
 ) -> Result<Vec<T>> {
     let Some(list) = reply.get(name) else { return Ok(Vec::new()) };
     list.as_array().ok_or_else(|| unreadable(name))?.iter().map(read).collect()
+}
+
+/// Returns the list in the field `name` of a reply. Fails if it has more than `max` items.
+pub(crate) fn list<'a>(reply: &'a Value, name: &str, max: usize) -> Result<&'a [Value]> {
+    let items = reply[name].as_array().filter(|items| items.len() <= max);
+    items.map(Vec::as_slice).ok_or_else(|| unreadable(name))
+}
+
+/// Decodes a value from the hex of its canonical bytes. Fails if there are more than `max` bytes.
+/// `name` is the field's name, for the error message.
+pub(crate) fn decode<T: Canonical>(text: &Value, name: &str, max: usize) -> Result<T> {
+    let bytes = text.as_str().and_then(|text| hex::decode(text).ok());
+    bytes.and_then(|bytes| T::from_bytes(&bytes, max).ok()).ok_or_else(|| unreadable(name))
 }
 
 pub(crate) fn hex_field(reply: &Value, name: &str) -> Result<Vec<u8>> {

@@ -9,8 +9,7 @@
 //! entries, and verifies a receipt for each payment.
 
 use crate::connection::{DEFAULT_TIMEOUT, Retry};
-use crate::endpoint::{Query, list};
-use crate::error::{bad_reply, digest_field, field, hex_field, optional_field, unreadable};
+use crate::error::{bad_reply, digest_field, field, hex_field, list, optional_field, unreadable};
 use crate::{Address, Connection, Digest, Error, Network, Payment, Refusal, Result, Watch};
 use futures::{TryStreamExt as _, stream};
 use serde_json::{Value, json};
@@ -197,8 +196,11 @@ impl HistoryEntry {
         })
     }
 
-    fn is_incoming_payment(&self) -> bool {
-        self.direction == Direction::In && !self.collected && !self.returned
+    /// Returns whether somebody else has paid `account`. Its own cancellations and revocations are
+    /// listed as payments to itself.
+    fn is_payment_to(&self, account: Address) -> bool {
+        let is_payment = !self.collected && !self.returned && self.counterparty != account;
+        self.direction == Direction::In && is_payment
     }
 }
 
@@ -291,7 +293,7 @@ impl Inbox {
             }
             return Ok(None);
         };
-        let payment = if entry.is_incoming_payment() {
+        let payment = if entry.is_payment_to(self.address) {
             Some(self.verify_entry(network, entry).await?)
         } else {
             None
@@ -322,13 +324,10 @@ impl Inbox {
         let payment = if entry.counterparty.raw().is_object() {
             self.verify_object_payment(network, &entry.id).await?
         } else {
-            let (method, params) = Query::Receipt(id).request();
-            network.receipt_of(
-                id,
-                &hex_field(&self.connection.call(method, &params).await?, "receipt")?,
-            )?
+            let reply = self.connection.call("smt_getReceipt", &json!({ "id": entry.id })).await?;
+            network.receipt_of(id, &hex_field(&reply, "receipt")?)?
         };
-        if payment.payee != self.address {
+        if payment.payee != self.address || payment.payer == self.address {
             return Err(bad_reply("the endpoint has listed a payment to another account"));
         }
         Ok(Payment { cursor: Some(entry.cursor.clone()), ..payment })

@@ -1,14 +1,11 @@
-//! The keys with which an application signs payments and calls, and the addresses by which it
-//! identifies accounts and objects.
+//! The keys with which an application signs payments and calls, and the checks of the addresses
+//! that it passes in.
 
-use crate::{Error, Result};
+use crate::{Address, Error, Prefix, Result};
 use smt_types::crypto::SecretKey;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
-
-/// The text with which all addresses of a network begin: `smt`, `smttest` or `smtdev`.
-pub type Prefix = smt_types::address::Hrp;
 
 /// An ed25519 key in memory. Anyone who has its secret can pay and call in its name. `Debug` prints
 /// only the public key, and the secret is wiped when the last clone is dropped.
@@ -59,40 +56,18 @@ impl fmt::Debug for Key {
     }
 }
 
-/// The address of an account or an object. Its text form is bech32m.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Address {
-    prefix: Prefix,
-    raw: smt_types::Address,
-}
-
 impl Address {
-    /// Creates an address from its network's prefix and its 32 bytes.
-    pub fn new(prefix: Prefix, raw: smt_types::Address) -> Address {
-        Address { prefix, raw }
-    }
-
-    /// The network prefix with which the address's text begins.
-    pub fn prefix(&self) -> Prefix {
-        self.prefix
-    }
-
-    /// The 32 bytes of the address.
-    pub fn raw(&self) -> smt_types::Address {
-        self.raw
-    }
-
     /// Returns the address's bytes, after checking that the address is meant for a network with
     /// this prefix. Fails with `wrong_prefix` otherwise.
     pub fn within(&self, prefix: Prefix) -> Result<smt_types::Address> {
-        if self.prefix != prefix {
+        if self.prefix() != prefix {
             let text = format!(
                 "{self} belongs to another network: this one's addresses begin with {}1",
                 prefix.as_str()
             );
-            return Err(Error::new("wrong_prefix", text));
+            return Err(Error::proven("wrong_prefix", text));
         }
-        Ok(self.raw)
+        Ok(self.raw())
     }
 }
 
@@ -105,20 +80,8 @@ impl FromStr for Address {
         let why = "this is no address: is it mistyped? An address begins with smt1, smttest1 or \
                    smtdev1, and ends in a checksum";
         let (prefix, raw) =
-            smt_types::Address::parse(text).map_err(|_| Error::new("bad_address", why))?;
-        Ok(Address { prefix, raw })
-    }
-}
-
-impl fmt::Display for Address {
-    fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
-        to.pad(&self.raw.to_bech32(self.prefix))
-    }
-}
-
-impl fmt::Debug for Address {
-    fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
-        fmt::Display::fmt(self, to)
+            smt_types::Address::parse(text).map_err(|_| Error::proven("bad_address", why))?;
+        Ok(Address::new(prefix, raw))
     }
 }
 

@@ -12,9 +12,9 @@
 //! order.
 
 use crate::{Address, lock};
+use smt_types::Payer;
 use smt_types::operation::CALL_US;
-use smt_types::{Payer, SignedOperation};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
@@ -22,8 +22,6 @@ use std::time::SystemTime;
 #[derive(Default)]
 pub(crate) struct Objects {
     shared: Mutex<BTreeMap<Address, Arc<Shared>>>,
-    /// The calls without a journal that were turned away, oldest first.
-    pub(crate) turned_away: Mutex<VecDeque<SignedOperation>>,
 }
 
 impl Objects {

@@ -3,7 +3,7 @@
 //!
 //! - A [`Connection`] reaches a network through any of several endpoints, and identifies that
 //!   network by its genesis hash.
-//! - A [`Wallet`] makes payments that happen at most once.
+//! - A [`Wallet`] makes payments. Give each an [id](new_id), and retry until you get an answer.
 //! - A [`SharedObject`] calls, reads and watches an object.
 //!   `smt-node object client --language rust` writes a typed client on top of it.
 //! - A [`Key`] or your own [`Signer`] signs the payments and the calls.
@@ -22,16 +22,15 @@
 //! Every function that waits gives up after a [timeout](Connection::with_timeout). To cancel it
 //! earlier, drop its future.
 
+mod address;
 pub mod blocking;
 mod call;
 mod connection;
 mod data;
-mod durable;
-pub mod endpoint;
 mod error;
 mod gas;
+mod header;
 mod history;
-pub mod journal;
 mod key;
 mod lane;
 mod login;
@@ -42,36 +41,38 @@ mod page;
 mod payment;
 mod presence;
 mod publish;
-pub mod send;
+mod request;
 mod signer;
 mod socket;
-mod store;
+mod submit;
 mod url;
 mod wallet;
 mod watch;
 mod watchdog;
 
-pub use call::{OpenCall, Outcome};
+pub use address::{Address, Prefix};
+pub use call::Outcome;
 pub use ciborium::Value as Cbor;
-pub use connection::{Builder, Connection, Round};
+pub use connection::{Builder, Connection};
 pub use data::{ByteArray, Bytes, Data, fields, read_variant, write_variant};
 pub use error::{Error, Result};
 pub use gas::{Gas, Simulation};
 pub use history::{Direction, HistoryEntry};
-pub use key::{Address, Key, Prefix};
+pub use key::Key;
 pub use network::Network;
-pub use object::{Answer, Call, Pay, SharedObject};
+pub use object::{Answer, Call, SharedObject};
 pub use operation::{Emitted, Event, Operation, Origin, Sent};
 pub use page::{Page, PageRange, rows};
-pub use payment::{Payment, Refusal};
+pub use payment::{Payment, Refusal, Stage, State};
 pub use presence::{Presence, PresenceSession};
+pub use request::{RequestStatus, Requests, new_id};
 pub use signer::{CloneSigner, Signer, Signing};
 pub use smt_types::registry::program_hash;
-pub use smt_types::{Currency, Digest};
+pub use smt_types::{Currency, Digest, RequestId};
 #[doc(hidden)]
 pub use socket::{WebSocket, open_websocket};
 pub use url::{EndpointUrl, InvalidUrl};
-pub use wallet::{OpenPayment, Payout, Stage, Wallet};
+pub use wallet::{Payout, Wallet};
 pub use watch::Watch;
 
 /// Locks a mutex, ignoring poisoning. The data behind this crate's locks is valid at every step, so

@@ -13,8 +13,7 @@
 //! hardware signer need not approve them.
 
 use crate::connection::Link;
-use crate::endpoint::decode;
-use crate::error::bad_reply;
+use crate::error::{bad_reply, decode};
 use crate::signer::Checked;
 use crate::{Connection, Error, Result, lock};
 use serde_json::json;

@@ -4,53 +4,42 @@
 //! committee. A `Network` holds a genesis that has been checked against its hash.
 //!
 //! When a shard's committee changes, the old committee *closes* and signs a *hand-over* to the new
-//! one. The client verifies these hand-overs, and stores them as `hand-overs/SHARD-N` in the
-//! wallet's directory for this network.
+//! one. The client verifies these hand-overs, and keeps them in memory.
 //!
 //! The keys of a closed committee may have leaked. So once the client knows a hand-over, it refuses
-//! state proofs and objects' replies that the old committee has signed, unless they use the header
-//! with which that committee closed. The old committee's payment receipts remain valid, so its keys
-//! can forge one, provided that it is dated before the hand-over.
+//! verdicts, state proofs and objects' replies that the old committee has signed, unless they use
+//! the header with which that committee closed. The old committee's payment receipts remain valid,
+//! so its keys can forge one, provided that it is dated before the hand-over.
 //!
 //! A *history receipt* proves one record, such as a payment or a credit, in the history of a shard.
 
-use crate::endpoint::{Endpoint, Query, decode, list};
-use crate::error::{bad_reply, field, hex_field, unreadable};
-use crate::store::Store;
+use crate::error::{bad_reply, decode, hex_field, unreadable};
 use crate::{Error, Payment, Prefix, Result, lock};
 use serde_json::Value;
-use smt_types::committee::MAX_REPLICAS;
 use smt_types::crypto::Field;
 use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
-use smt_types::header::{HeaderError, HeaderSignature};
-use smt_types::message::MAX_MESSAGE_BYTES;
+use smt_types::header::HeaderError;
 use smt_types::proof::{
-    AccountProof, AccountProofError, Fate, HistoryReceipt, HistoryReceiptError,
-    MAX_ACCOUNT_PROOF_BYTES, MAX_HISTORY_RECEIPT_BYTES, MAX_OBJECT_PROOF_BYTES,
-    MAX_SEQ_PROOF_BYTES, ObjectProof, Record, SeqProof, SlotProofError,
+    AccountProofError, HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, Record,
 };
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
-use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
+use smt_types::verdict::{Finding, Verdict, VerdictError};
 use smt_types::{
-    Address, Amount, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver,
-    NetworkKind, PaymentId, RealChecker, Receipt, ReplicaIndex, Seq, ShardAddress, Slot,
-    SnapshotHeader, Succession,
+    Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver, NetworkKind, PaymentId,
+    RealChecker, Receipt, ShardAddress, SnapshotHeader, Succession,
 };
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::fmt;
-use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-/// A network whose genesis is verified. Clones are cheap.
+/// A network whose genesis is verified. Clones are cheap, and share the hand-overs they learn.
 #[derive(Clone)]
 pub struct Network {
     hash: Digest,
     genesis: Arc<Genesis>,
-    /// A cache of the genesis committees that were needed so far. Checking their keys takes about 1
+    /// The known committees of each shard that was needed so far. Checking their keys takes about 1
     /// ms per replica.
-    committees: Arc<Mutex<BTreeMap<ShardAddress, Arc<Committee>>>>,
-    /// The store for verified hand-overs.
-    store: Store,
+    successions: Arc<Mutex<BTreeMap<ShardAddress, Arc<Succession>>>>,
 }
 
 /// Why a receipt or proof is refused.
@@ -84,30 +73,15 @@ pub enum ProofError {
     /// The signed state does not prove the account or the value.
     #[error("the signed state does not prove the entry: {0}")]
     Entry(#[from] Box<AccountProofError>),
-    /// The signed state does not prove how the payer's seq was settled, that is, which payment used
-    /// it or that it is void.
-    #[error("the signed state does not prove what took the seq: {0}")]
-    Seq(#[from] SlotProofError),
+    /// The verdict is invalid.
+    #[error(transparent)]
+    Verdict(#[from] VerdictError),
 }
 
 impl From<Error> for ProofError {
     fn from(error: Error) -> ProofError {
         ProofError::Reply(Box::new(error))
     }
-}
-
-/// An account's next seq in a state that its committee has signed. The current next seq may be
-/// higher, but never lower.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NextSeq {
-    /// The account's lowest unused seq.
-    pub seq: Seq,
-    /// The account's balance in that state.
-    pub balance: Amount,
-    /// The state's epoch.
-    pub epoch: Epoch,
-    /// The state's time, microseconds since 1970.
-    pub time_us: u64,
 }
 
 impl Network {
@@ -152,21 +126,7 @@ impl Network {
 
     /// Creates a network from a genesis whose hash the caller has verified.
     pub fn trusted(genesis: Genesis, hash: Digest) -> Network {
-        Network {
-            hash,
-            genesis: Arc::new(genesis),
-            committees: Arc::default(),
-            store: Store::in_memory(),
-        }
-    }
-
-    /// Returns a copy of this network that stores its hand-overs in `dir` instead of in memory.
-    pub fn stored_in(&self, dir: &Path) -> Network {
-        self.with_store(Store::on_disk(dir))
-    }
-
-    pub(crate) fn with_store(&self, store: Store) -> Network {
-        Network { store, ..self.clone() }
+        Network { hash, genesis: Arc::new(genesis), successions: Arc::default() }
     }
 
     /// The network's genesis hash.
@@ -230,7 +190,7 @@ impl Network {
         Ok(Payment::new(self.prefix(), proven.payment(), proven.epoch(), receipt.to_vec()))
     }
 
-    /// Verifies a history receipt, and returns it with the record that it proves. Also stores any
+    /// Verifies a history receipt, and returns it with the record that it proves. Also learns any
     /// new hand-overs that the receipt carries. Refuses the receipt if the known hand-overs assign
     /// its header's epoch to another committee.
     pub fn verify_record(&self, receipt: &[u8]) -> Result<(HistoryReceipt, Record), ProofError> {
@@ -240,11 +200,10 @@ impl Network {
         Ok((receipt, record))
     }
 
-    /// Stores the new hand-overs of a verified history receipt. Fails if the known hand-overs
+    /// Learns the new hand-overs of a verified history receipt. Fails if the known hand-overs
     /// assign its header's epoch to another committee.
     fn check_known_hand_overs(&self, receipt: &HistoryReceipt) -> Result<(), ProofError> {
-        let mut succession = self.succession(receipt.header.shard)?;
-        self.add_hand_overs(&mut succession, &receipt.hand_overs);
+        let succession = self.learn(receipt.header.shard, &receipt.hand_overs)?;
         if !receipt.header.is_of(succession.at(receipt.header.epoch)) {
             return Err(ProofError::Receipt(ReceiptError::Foreign));
         }
@@ -284,7 +243,7 @@ impl Network {
         // Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
         // refusal would make the user pay again.
         let open = self
-            .succession(header.shard)
+            .learn(header.shard, &[])
             .and_then(|succession| check_committee_open(&succession, &header));
         open.map(|()| reply).map_err(|error| bad_reply(error.to_string()))
     }
@@ -320,9 +279,8 @@ impl Network {
         let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES)?;
         let proven = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
         // The receipt could omit or contradict a hand-over that we know.
-        let (mut succession, (since, _)) =
-            (self.succession(receipt.header.shard)?, proven.served());
-        self.add_hand_overs(&mut succession, &receipt.hand_overs);
+        let succession = self.learn(receipt.header.shard, &receipt.hand_overs)?;
+        let (since, _) = proven.served();
         if succession.at(since).digest() != receipt.header.committee {
             return Err(ReceiptError::Foreign.into());
         }
@@ -337,124 +295,50 @@ impl Network {
         Ok((Some(receipt), proven))
     }
 
-    /// Verifies a reply of `smt_getProof`, and returns the account's next seq, which is 0 if the
-    /// account does not exist. `endpoint` is used only to fetch missing hand-overs.
-    pub async fn next_seq(
+    /// Verifies a verdict, and returns its finding. Only the newest known committee may sign one.
+    pub(crate) fn verify_verdict<'a>(
         &self,
-        endpoint: &dyn Endpoint,
-        address: &Address,
-        reply: &Value,
-    ) -> Result<NextSeq, ProofError> {
-        let header = self.verified_header(endpoint, address, reply).await?;
-        let proof: AccountProof = decode(&reply["proof"], "proof", MAX_ACCOUNT_PROOF_BYTES)?;
-        let account =
-            proof.verify(&header, address).map_err(Box::new)?.account().unwrap_or_default();
-        Ok(NextSeq {
-            seq: account.next_seq,
-            balance: account.balance,
-            epoch: header.epoch,
-            time_us: header.dense.time_us,
-        })
-    }
-
-    /// Verifies a reply of `smt_getSeqProof`, and returns how `slot` was settled: which payment
-    /// used it, or that it is void.
-    pub async fn fate(
-        &self,
-        endpoint: &dyn Endpoint,
-        slot: &Slot,
-        reply: &Value,
-    ) -> Result<Fate, ProofError> {
-        let header = self.verified_header(endpoint, &slot.payer, reply).await?;
-        Ok(decode::<SeqProof>(&reply["proof"], "proof", MAX_SEQ_PROOF_BYTES)?
-            .verify(&header, slot)?)
-    }
-
-    /// Verifies a reply of `smt_getObjectProof`. Returns the value at `key` of the object's state,
-    /// and the header of that state.
-    pub async fn object_value(
-        &self,
-        endpoint: &dyn Endpoint,
-        object: &Address,
-        key: &[u8],
-        reply: &Value,
-    ) -> Result<(Option<Vec<u8>>, SnapshotHeader), ProofError> {
-        let header = self.verified_header(endpoint, object, reply).await?;
-        let proof: ObjectProof = decode(&reply["proof"], "proof", MAX_OBJECT_PROOF_BYTES)?;
-        Ok((proof.verify(&header, object, key).map_err(Box::new)?.map(<[u8]>::to_vec), header))
-    }
-
-    /// Returns the header in `reply`, after verifying that a quorum of the committee of `address`'s
-    /// shard has signed it. If the header names an unknown committee, hand-overs are first fetched
-    /// from `endpoint`.
-    async fn verified_header(
-        &self,
-        endpoint: &dyn Endpoint,
-        address: &Address,
-        reply: &Value,
-    ) -> Result<SnapshotHeader, ProofError> {
-        let shard = address.shard(self.genesis.level);
-        let mut succession = self.succession(shard)?;
-        let header: SnapshotHeader = decode(&reply["header"], "header", MAX_MESSAGE_BYTES)?;
-        if !header.is_of(succession.at(header.epoch))
-            && let Ok(reply) = endpoint.ask(Query::HandOvers(shard)).await
-        {
-            let received = list(&reply, "hand_overs", MAX_HAND_OVERS)?.iter();
-            let received = received.map(|bytes| decode(bytes, "hand_overs", MAX_HAND_OVER_BYTES));
-            self.add_hand_overs(&mut succession, &received.collect::<Result<Vec<_>>>()?);
+        verdict: &'a Verdict,
+    ) -> Result<&'a Finding, ProofError> {
+        let shard = verdict.finding.call.object.shard(self.genesis.level);
+        let finding = verdict.verify(&*self.committee(shard)?, &RealChecker)?;
+        if self.learn(shard, &verdict.hand_overs)?.newest().digest() != finding.committee {
+            return Err(VerdictError::Foreign.into());
         }
-        check_committee_open(&succession, &header)?;
-        let signatures = list(reply, "signatures", MAX_REPLICAS)?
-            .iter()
-            .map(read_signature)
-            .collect::<Result<Vec<_>>>()?;
-        header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker)?;
-        Ok(header)
+        Ok(finding)
     }
 
-    /// Returns the committee that `shard` had at genesis, and caches it.
+    /// Returns the committee that `shard` had at genesis.
     fn committee(&self, shard: ShardAddress) -> Result<Arc<Committee>, ProofError> {
-        if let Some(known) = lock(&self.committees).get(&shard) {
-            return Ok(known.clone());
-        }
-        let mut all = ShardAddress::all(self.genesis.level).zip(self.genesis.committees.iter());
-        let (_, keys) =
-            all.find(|(candidate, _)| *candidate == shard).ok_or(ProofError::Shard(shard))?;
-        let committee = Committee::new(self.genesis.network, shard, keys.to_vec());
-        let committee = Arc::new(committee.map_err(|error| GenesisError::Committee(shard, error))?);
-        lock(&self.committees).insert(shard, committee.clone());
-        Ok(committee)
+        Ok(self.learn(shard, &[])?.at(Epoch(0)).clone())
     }
 
-    /// Returns the known sequence of a shard's committees: the one at genesis, and the stored
-    /// hand-overs.
-    fn succession(&self, shard: ShardAddress) -> Result<Succession, ProofError> {
-        let read = |number| {
-            let bytes =
-                self.store.read(&hand_over_file(shard, number), MAX_HAND_OVER_BYTES).ok()??;
-            HandOver::from_bytes(&bytes, MAX_HAND_OVER_BYTES).ok()
-        };
-        Ok(Succession::restore(self.committee(shard)?, (0..MAX_HAND_OVERS).map_while(read)))
-    }
-
-    /// Verifies the hand-overs in `received` that `succession` does not have yet, appends them, and
-    /// stores them. `received` lists the shard's hand-overs from genesis on. This stops at the
-    /// first invalid hand-over.
-    fn add_hand_overs(&self, succession: &mut Succession, received: &[HandOver]) {
-        for (number, hand_over) in received.iter().enumerate().skip(succession.hand_overs().count())
-        {
-            if succession.push(hand_over, &RealChecker).is_err() {
-                return;
+    /// Verifies and keeps the new hand-overs in `received`, up to the first invalid one. Returns
+    /// the shard's known committees. `received` lists the shard's hand-overs from genesis on.
+    pub(crate) fn learn(
+        &self,
+        shard: ShardAddress,
+        received: &[HandOver],
+    ) -> Result<Arc<Succession>, ProofError> {
+        let mut successions = lock(&self.successions);
+        let succession = match successions.entry(shard) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(unknown) => {
+                let mut all =
+                    ShardAddress::all(self.genesis.level).zip(self.genesis.committees.iter());
+                let (_, keys) =
+                    all.find(|(one, _)| *one == shard).ok_or(ProofError::Shard(shard))?;
+                let committee = Committee::new(self.genesis.network, shard, keys.to_vec())
+                    .map_err(|error| GenesisError::Committee(shard, error))?;
+                unknown.insert(Succession::new(committee.into()).into())
             }
-            // Ignore a write error. A full disk does not make the receipt invalid, and the next
-            // receipt carries the same hand-overs.
-            drop(
-                self.store.replace(
-                    &hand_over_file(hand_over.header.shard, number),
-                    &hand_over.to_bytes(),
-                ),
-            );
+        };
+        for hand_over in received.iter().skip(succession.hand_overs().count()) {
+            if Arc::make_mut(succession).push(hand_over, &RealChecker).is_err() {
+                break;
+            }
         }
+        Ok(succession.clone())
     }
 }
 
@@ -469,7 +353,7 @@ impl fmt::Debug for Network {
 
 /// Refuses a header from a committee that has closed, because its keys may have leaked. The only
 /// exception is the committee's last header, which is part of the verified hand-over.
-fn check_committee_open(
+pub(crate) fn check_committee_open(
     succession: &Succession,
     header: &SnapshotHeader,
 ) -> Result<(), ProofError> {
@@ -487,18 +371,4 @@ fn check_hash(found: Digest, wanted: Option<Digest>) -> Result<()> {
         )),
         None => Ok(()),
     }
-}
-
-/// Parses one replica's signatures on a snapshot header. A replica signs each header twice: with
-/// ed25519, and with the scheme that the circuits verify (`jub`).
-fn read_signature(signed: &Value) -> Result<HeaderSignature> {
-    Ok(HeaderSignature {
-        replica: ReplicaIndex(field(signed, "replica")?),
-        ed25519: decode(&signed["ed25519"], "ed25519", 64)?,
-        jub: decode(&signed["jub"], "jub", 64)?,
-    })
-}
-
-fn hand_over_file(shard: ShardAddress, number: usize) -> String {
-    format!("hand-overs/{shard}-{number}")
 }

@@ -8,7 +8,7 @@
 //! An ordinary read can still miss other clients' latest operations. A *confirmed* read is ordered
 //! like an operation, so it reflects everything that ran before it began.
 
-use crate::call::check_length;
+use crate::call::{Terms, check_length};
 use crate::connection::DEFAULT_TIMEOUT;
 use crate::data::{self, decode};
 use crate::error::{bad_reply, field, hex_field};
@@ -17,7 +17,8 @@ use crate::operation::read_answer;
 use crate::signer::Checked;
 use crate::watch::{Topic, follow};
 use crate::{
-    Address, Connection, Data, Error, Event, Operation, Outcome, Result, Signer, Wallet, Watch,
+    Address, Connection, Data, Error, Event, Operation, Outcome, RequestId, Result, Signer, Wallet,
+    Watch,
 };
 use futures::{StreamExt as _, future, stream};
 use serde_json::{Value, json};
@@ -37,40 +38,14 @@ const BEHIND_MAX: u32 = 2;
 /// nothing, so you can spawn it.
 pub type Call<T> = Pin<Box<dyn Future<Output = Result<T>> + Send>>;
 
-/// The money that goes with a call of a payable method.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pay {
-    amount: u64,
-    idempotency_key: Option<String>,
-    idempotency_period: Duration,
-}
-
-impl Pay {
-    /// Pays `amount` base units, in addition to the fee. With 0, the call is an ordinary operation.
-    pub fn new(amount: u64) -> Pay {
-        Pay { amount, idempotency_key: None, idempotency_period: crate::send::IDEMPOTENCY_PERIOD }
-    }
-
-    /// Pays `amount` under an idempotency key, as in [`Wallet::pay_once`]. The amount must be
-    /// above 0.
-    pub fn once(idempotency_key: &str, amount: u64) -> Pay {
-        Pay { idempotency_key: Some(idempotency_key.to_owned()), ..Pay::new(amount) }
-    }
-
-    /// Sets how far back to search for a payment that another device has made with the same
-    /// idempotency key. See [`Wallet::with_idempotency_period`].
-    #[must_use]
-    pub fn with_idempotency_period(self, idempotency_period: Duration) -> Pay {
-        Pay { idempotency_period, ..self }
-    }
-}
-
 /// The client of an object, which calls its methods by id. Generated clients build on this type.
 #[derive(Clone)]
 pub struct SharedObject {
     pub(crate) connection: Connection,
     pub(crate) address: Address,
     signer: Option<Checked>,
+    /// The request id of this client's calls.
+    id: Option<RequestId>,
     /// The connection's state for this object, which includes the highest ordinal seen.
     shared: Arc<Shared>,
 }
@@ -86,7 +61,7 @@ impl SharedObject {
         let shared = connection.objects().shared(address);
         let connection =
             signer.map_or_else(|| connection.clone(), |signer| connection.with_login(signer));
-        SharedObject { connection, address, signer: signer.map(Checked::new), shared }
+        SharedObject { connection, address, signer: signer.map(Checked::new), id: None, shared }
     }
 
     /// The object's address.
@@ -94,10 +69,12 @@ impl SharedObject {
         self.address
     }
 
-    /// Returns a copy of this client that does not journal its calls, for calls that must not be
-    /// resent after a restart.
-    pub(crate) fn without_journal(&self) -> SharedObject {
-        SharedObject { connection: self.connection.without_journal(), ..self.clone() }
+    /// Returns a copy of this client for one call with a request id, as in
+    /// `counter.with_id(id).add(1)`. That call runs at most once, however often you repeat it, and
+    /// its outcome is verified. Get the id from [`Connection::new_id`].
+    #[must_use]
+    pub fn with_id(&self, id: impl Into<Option<RequestId>>) -> SharedObject {
+        SharedObject { id: id.into(), ..self.clone() }
     }
 
     pub(crate) fn signer(&self) -> Result<&Checked> {
@@ -119,16 +96,19 @@ impl SharedObject {
         Answer { client: self.clone(), getters, returns: PhantomData }
     }
 
-    /// Calls a method that may change the object. The call is signed only once, so it takes effect
-    /// at most once, even if you drop the future.
+    /// Calls a method that may change the object.
     ///
-    /// Calls of one key to one object run one after the other, in the order in which they are first
-    /// polled.
+    /// A call [with an id](Self::with_id) can run within five minutes of the id's time. Repeat it
+    /// until it succeeds or its error is [final](Error::is_final).
+    ///
+    /// Without an id, each call is a new one, and its outcome is the endpoint's word. Such calls of
+    /// one key to one object run in the order in which they are first polled.
     ///
     /// # Errors
     /// - The program's own error, if it refuses the call.
     /// - `no_gas` or `rate_used_up`: nobody pays for the call's gas.
-    /// - `operation_expired`: the call could not run within two minutes.
+    /// - `expired`, or `operation_expired` without an id: the call has not run in time.
+    /// - `id_mismatch`: the id has run with another method or other arguments.
     /// - `outcome_unknown`: the call is signed, but no node has reported its outcome.
     /// - `timeout`, `unreachable`, `closed`, `wrong_network` or `no_genesis`: nothing was sent.
     pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Call<T> {
@@ -137,20 +117,19 @@ impl SharedObject {
         Box::pin(async move { decode(&object.operate(method, &arguments?).await?.answer, prefix) })
     }
 
-    /// Calls a payable method with the signer's money, and returns the verified answer. The payment
-    /// is stored in the connection's [journal](crate::Builder::journal). If the connection has
-    /// none, the journal of `smt-node wallet` is used.
+    /// Calls a payable method with `pay` base units of the signer's money, and returns the verified
+    /// answer. The call is a payment, and this client's [id](Self::with_id) is that payment's. If
+    /// `pay` is 0, this is an ordinary [`change`](Self::change).
     ///
     /// # Errors
     /// The same as for [`Wallet::pay`]. If the object refuses the call, the amount is refunded.
-    /// After `outcome_unknown`, repeat the call.
     pub fn change_paying<T: Data>(
         &self,
         method: u32,
         arguments: &[&dyn Data],
-        pay: Pay,
+        pay: u64,
     ) -> Call<T> {
-        if pay == Pay::new(0) {
+        if pay == 0 {
             return self.change(method, arguments);
         }
         let (object, prefix) = (self.clone(), self.address.prefix());
@@ -161,23 +140,22 @@ impl SharedObject {
             };
             // A call with money is a payment whose memo encodes the method and its arguments.
             let memo = call_memo(method, &arguments?)
-                .ok_or_else(|| Error::new("invalid_value", text()))?;
+                .ok_or_else(|| Error::proven("invalid_value", text()))?;
             // `unchecked` returns the user's signer without our wrapper that verifies its
             // signatures. The wallet adds such a wrapper itself.
-            let wallet = Wallet::new(&object.connection, object.signer()?.unchecked(), None);
-            let wallet = wallet.with_idempotency_period(pay.idempotency_period);
-            // With `None` as the stage to wait for, the wallet waits for the object's verified
-            // reply.
-            let paid = wallet
-                .send(pay.idempotency_key.as_deref(), object.address, pay.amount, &memo, None)
-                .await?;
+            let wallet = Wallet::new(&object.connection, object.signer()?.unchecked());
+            let paid = wallet.pay(object.address, pay, &memo[..], object.id, None).await?;
             decode(&paid.answer.unwrap_or_default(), prefix)
         })
     }
 
     /// Calls a method like [`change`](Self::change), but with the arguments and the answer in CBOR.
     pub async fn operate(&self, method: u32, arguments: &[u8]) -> Result<Outcome> {
-        self.connection.operate(self.signer()?, self.address, method, arguments).await
+        let (signer, terms) = (self.signer()?, Terms { object: self.address, method, arguments });
+        match self.id {
+            Some(id) => Box::pin(self.connection.operate_once(signer, terms, id)).await,
+            None => Box::pin(self.connection.operate(signer, terms)).await,
+        }
     }
 
     /// Reads a getter like [`Answer::get`] or [`Answer::confirmed`], but with the arguments and the

@@ -1,19 +1,25 @@
 //! The `Payment` that an application receives after paying or being paid. It is built from a
 //! verified receipt.
 
-use crate::{Address, Error, Prefix};
+use crate::{Address, Prefix, RequestId};
+use serde::{Deserialize, Serialize};
 use smt_types::credit::{Content, Credit};
+use smt_types::payment::Intent;
 use smt_types::{Epoch, SignedPayment};
 
 /// A final payment that a key or an object has made, or an object's reply to a payment.
 ///
 /// All fields come from receipts that were verified against the genesis, except for
-/// `idempotency_key`, `replayed` and `cursor`.
+/// `replayed` and `cursor`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Payment {
-    /// The payment's id, in hex.
+    /// The payment's id, which is its hash, in hex.
     pub id: String,
+    /// The request id that the payer has given the payment. An object's payments have none.
+    pub request_id: Option<RequestId>,
+    /// What the payment has done with its request id.
+    pub state: State,
     /// The account or object that paid.
     pub payer: Address,
     /// The account or object that was paid.
@@ -35,14 +41,58 @@ pub struct Payment {
     pub refusal: Option<Refusal>,
     /// The receipt of the object's reply, if the wallet has waited for it. It proves `answer`.
     pub reply_receipt: Option<Vec<u8>>,
-    /// The idempotency key under which this wallet signed the payment.
-    pub idempotency_key: Option<String>,
-    /// Whether an earlier call signed the payment, perhaps on another device, so that this call
-    /// paid nothing more.
+    /// Whether this call has signed nothing, because an earlier one had settled the request.
     pub replayed: bool,
     /// The cursor at which to resume the stream of incoming payments after this one. It is set only
     /// on payments from that stream.
     pub cursor: Option<String>,
+}
+
+/// What a final payment has done with its request id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum State {
+    /// The id has paid.
+    Paid,
+    /// The id has not paid, and never will.
+    Cancelled,
+    /// The id will never pay again, but it may have paid before.
+    Revoked,
+}
+
+impl State {
+    /// Returns the name of this state in the node's API.
+    pub fn word(self) -> &'static str {
+        match self {
+            State::Paid => "paid",
+            State::Cancelled => "cancelled",
+            State::Revoked => "revoked",
+        }
+    }
+}
+
+/// How far a payment must get before the wallet returns. If the payee is an object, both
+/// `Snapshotted` and `Credited` wait for the object's verified answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Stage {
+    /// The payment is irrevocably paid, as a receipt proves. An object can still refuse it, and
+    /// then returns the amount.
+    Final,
+    /// A cut of the payer's shard includes the payment, according to the endpoint.
+    Snapshotted,
+    /// The payee can spend the money, according to the endpoint.
+    Credited,
+}
+
+impl Stage {
+    /// Returns the name of this stage in the node's API.
+    pub fn word(self) -> &'static str {
+        match self {
+            Stage::Final => "final",
+            Stage::Snapshotted => "snapshotted",
+            Stage::Credited => "credited",
+        }
+    }
 }
 
 /// Why an object has not accepted a payment.
@@ -52,12 +102,6 @@ pub struct Refusal {
     pub kind: String,
     /// A human-readable description. The program wrote it, so escape it before you print it.
     pub text: String,
-}
-
-impl From<Refusal> for Error {
-    fn from(Refusal { kind, text }: Refusal) -> Error {
-        Error { refused: true, ..Error::new(&kind, text) }
-    }
 }
 
 impl Payment {
@@ -72,6 +116,12 @@ impl Payment {
         let payment = &signed.payment;
         Payment {
             id: payment.id().0.to_hex(),
+            request_id: Some(payment.request).filter(|id| !id.is_nil()),
+            state: match payment.intent() {
+                Intent::Pay => State::Paid,
+                Intent::Cancel => State::Cancelled,
+                Intent::Revoke => State::Revoked,
+            },
             payer: Address::new(prefix, payment.payer.address()),
             payee: Address::new(prefix, payment.payee),
             amount: payment.amount.0,
@@ -82,7 +132,6 @@ impl Payment {
             answer: None,
             refusal: None,
             reply_receipt: None,
-            idempotency_key: None,
             replayed: false,
             cursor: None,
         }
@@ -98,6 +147,8 @@ impl Payment {
     ) -> Payment {
         Payment {
             id: credit.payment.0.to_hex(),
+            request_id: None,
+            state: State::Paid,
             payer: Address::new(prefix, credit.payer),
             payee: Address::new(prefix, credit.payee),
             amount: credit.amount.0,
@@ -115,7 +166,6 @@ impl Payment {
                 .and_then(Result::err)
                 .map(|(kind, text)| Refusal { kind, text }),
             reply_receipt: None,
-            idempotency_key: None,
             replayed: false,
             cursor: None,
         }

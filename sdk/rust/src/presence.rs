@@ -9,6 +9,7 @@
 //!
 //! A background task renews the lease and the will, and starts a new session after a reconnect.
 
+use crate::call::Terms;
 use crate::connection::{DEFAULT_TIMEOUT, Link};
 use crate::data::arguments;
 use crate::key::random;
@@ -71,7 +72,7 @@ struct Will {
 impl<T: Data> Presence<T> {
     /// Creates the presence client of an object whose program has a field `Presence<T>`.
     pub fn new(object: &SharedObject) -> Presence<T> {
-        Presence { object: object.without_journal(), value: PhantomData }
+        Presence { object: object.with_id(None), value: PhantomData }
     }
 
     /// Joins the object with `value` under the client's key, and keeps the session alive in the
@@ -181,7 +182,8 @@ impl<T: Data> SessionState<T> {
         };
         let (signed_at, arguments) = (Instant::now(), arguments(&[&session], address.prefix())?);
         // Sign the call without sending it. `None` gives it a new lane of its own.
-        let (signed, _) = connection.sign_call(signer, None, *address, LEAVE, &arguments).await?;
+        let terms = Terms { object: *address, method: LEAVE, arguments: &arguments };
+        let (signed, _) = connection.sign_next(signer, None, terms).await?;
         let params =
             json!({ "name": session.to_string(), "operation": hex::encode(signed.to_bytes()) });
         open.socket.call("smt_setWill", &params, None).await?;

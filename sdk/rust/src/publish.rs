@@ -1,6 +1,7 @@
 //! The methods of `Connection` with which an application publishes programs, creates objects and
 //! manages them. They call a shard's registry, the built-in object that stores programs.
 
+use crate::call::Terms;
 use crate::data::{arguments, decode};
 use crate::error::{field, hex_field, unreadable};
 use crate::signer::Checked;
@@ -184,6 +185,7 @@ impl<'a> Registry<'a> {
     async fn call(&self, method: RegistryMethod, values: &[&dyn Data]) -> Result<Vec<u8>> {
         let (connection, arguments) =
             (self.connection.since(self.start), arguments(values, self.address.prefix())?);
-        Ok(connection.operate(&self.signer, self.address, method as u32, &arguments).await?.answer)
+        let terms = Terms { object: self.address, method: method as u32, arguments: &arguments };
+        Ok(connection.operate(&self.signer, terms).await?.answer)
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 /// A future that resolves to an ed25519 signature.
 pub type Signing<'a> = Pin<Box<dyn Future<Output = Result<[u8; 64]>> + Send + 'a>>;
 
-/// Signs with one ed25519 key. The client verifies each signature before it stores or sends it.
+/// Signs with one ed25519 key. The client verifies each signature before it sends it.
 ///
 /// Clients keep a clone of their signer. If yours is not `Clone`, implement this for a type that
 /// holds it in an [`Arc`].

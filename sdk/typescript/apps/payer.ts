@@ -3,7 +3,7 @@
 // event loop.
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocket } from "ws";
-import { Connection, Journal, Key, Wallet } from "../src/index.js";
+import { Connection, Key, Wallet } from "../src/index.js";
 
 Object.assign(globalThis, { WebSocket });
 const latencies: number[] = [];
@@ -18,10 +18,7 @@ class Timed extends Connection {
 }
 
 const connection = new Timed(process.argv[2]!);
-const [wallet, payee] = [
-  new Wallet(connection, Key.make(), Journal.inMemory()),
-  Key.make().address("smtdev"),
-];
+const [wallet, payee] = [new Wallet(connection, Key.make()), Key.make().address("smtdev")];
 await wallet.faucet(1000n);
 for (
   const end = Date.now() + 1000 * Number(process.argv[3]);

@@ -22,52 +22,6 @@ declare class BrowserKey implements Signer {
     /** Signs the id of a payment, call or login. */
     sign(id: Uint8Array): Promise<Uint8Array>;
 }
-/**
- * Stores signed calls until their callers have received the outcome. `genesis` (the network's
- * genesis hash), `id` and `operation` (the signed bytes) are in hex.
- */
-interface CallJournal {
-    /** Stores a call. The call must be durable when the promise resolves. */
-    putCall(genesis: string, id: string, operation: string): Promise<void>;
-    removeCall(genesis: string, id: string): Promise<void>;
-    /** Returns the `operation` of each stored call. */
-    listCalls(genesis: string): Promise<string[]>;
-}
-/** A signed call whose outcome no caller has received. */
-interface OpenCall {
-    id: string;
-    object: Address;
-    caller: Address;
-    method: number;
-    /** The arguments, encoded as CBOR. */
-    arguments: Uint8Array;
-    /** The signed bytes in hex, for `smt_submitOperation`. */
-    operation: string;
-}
-/** The outcome of an `OpenCall`: its answer in CBOR, or its error. */
-type FinishedCall = {
-    call: OpenCall;
-    answer: Uint8Array;
-    error?: undefined;
-} | {
-    call: OpenCall;
-    answer?: undefined;
-    error: SmtError;
-};
-/** A call before it is signed. */
-interface Unsigned {
-    object: Address;
-    method: number;
-    arguments: Uint8Array;
-    fuel: number;
-    /**
-     * If set, the signer's gas pays for the call. Otherwise the object pays, except for calls of the
-     * registry, which the signer always pays for.
-     */
-    payer?: "caller" | undefined;
-    /** Keeps the call out of the journal, so that it is not resent after a restart. */
-    skipsJournal?: boolean;
-}
 /** A number that is encoded as a float even if its value is an integer. */
 declare class Float {
     readonly value: number;
@@ -92,12 +46,6 @@ interface ConnectionOptions {
     genesis?: string | undefined;
     /** The genesis file, which saves fetching a long one. It is verified against `genesis`. */
     genesisFile?: Uint8Array | undefined;
-    /**
-     * Stores each call before it is sent, so that `finishCalls` can learn its outcome after a
-     * restart. If this is an instance of `Journal`, it also stores the calls that carry money, and
-     * the payments of wallets that have no journal of their own.
-     */
-    journal?: CallJournal | undefined;
     /** Called whenever the connection is established or lost. */
     status?: ((connected: boolean) => void) | undefined;
     /**
@@ -174,6 +122,12 @@ declare class Connection {
      */
     network(options?: WaitOptions): Promise<Network>;
     /**
+     * Makes a request id for a payment from this account, or for a call of this object. Unlike the
+     * function `newId`, it also works if this device's clock is behind: it then takes the time from a
+     * header that the address's shard has certified. That costs one request a minute.
+     */
+    newId(address: Address, options?: WaitOptions): Promise<string>;
+    /**
      * Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves.
      * Fails with `bad_receipt`.
      */
@@ -185,8 +139,8 @@ declare class Connection {
     history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
     /**
      * Yields the payments to an account, oldest first, and then waits for new payments. Each receipt
-     * is verified. Payments made by objects are included, but objects' replies and collected fees are
-     * not.
+     * is verified. Payments made by objects are included, but objects' replies, collected fees and
+     * cancellations are not.
      *
      * After a failure it retries, and skips nothing. However, a lying endpoint can withhold a payment
      * or deliver it twice, so remember the ids that you have handled.
@@ -235,33 +189,23 @@ declare class Connection {
     /** Gives gas to an object. The gas comes from the signer's balance in the object's shard. */
     giveGas(object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void>;
     /**
-     * Returns the *open* calls, oldest first: the calls in the journal whose outcome no caller has
-     * received. Calls that this connection is currently sending are left out.
-     */
-    openCalls(options?: WaitOptions): Promise<OpenCall[]>;
-    /**
-     * Resends the open calls as the same bytes, and returns their outcomes. A call that has run does
-     * not run again. A call that gets no answer within the timeout (150 seconds by default) has the
-     * error `outcome_unknown`, and stays open.
-     */
-    finishCalls(options?: WaitOptions): Promise<FinishedCall[]>;
-    /**
      * Closes the connection. All pending and future requests and subscriptions fail with `closed`.
      * Payments and calls that are already signed fail with `outcome_unknown`.
      */
     close(): void;
 }
+/** The length to which each string in an endpoint's error is truncated. */
+declare const TEXT_MAX = 2000;
 /** An error of this library. Branch on `kind` in code, and show `message` to people. */
 declare class SmtError extends Error {
     /**
      * The error code. If `refused` is true, the program has chosen it. Otherwise it comes from the
-     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `cancelled`,
+     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `aborted`,
      * `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
      */
     readonly kind: string;
     /** Whether the same call can succeed later. */
     readonly retryable: boolean;
-    readonly details: Readonly<Record<string, string>>;
     /** If the error is about a payment, the stage that it has reached, such as `final`. */
     readonly stage?: string | undefined;
     /**
@@ -270,15 +214,27 @@ declare class SmtError extends Error {
      */
     readonly refused: boolean;
     readonly name = "SmtError";
+    /**
+     * Whether it is proven that the payment or call can never happen, or was refused for good. Any
+     * other error settles nothing, so keep the request id. No endpoint's word makes an error final.
+     */
+    readonly final: boolean;
+    /**
+     * Values for programs. The error of a payment or call has its `request_id`, and `signed`, which
+     * tells whether this invocation has signed an attempt.
+     */
+    readonly details: Readonly<Record<string, string>> & {
+        readonly signed?: boolean;
+    };
     constructor(
     /**
      * The error code. If `refused` is true, the program has chosen it. Otherwise it comes from the
-     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `cancelled`,
+     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `aborted`,
      * `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
      */
     kind: string, message: string, 
     /** Whether the same call can succeed later. */
-    retryable?: boolean, details?: Readonly<Record<string, string>>, 
+    retryable?: boolean, details?: Readonly<Record<string, string | boolean>>, 
     /** If the error is about a payment, the stage that it has reached, such as `final`. */
     stage?: string | undefined, 
     /**
@@ -302,6 +258,11 @@ declare const isOfEndpoint: (error: SmtError) => boolean;
  * next endpoint.
  */
 declare const badReply: (why: string) => SmtError;
+/**
+ * Creates the error of a payment or call that has no outcome because of `cause`. Its
+ * `details.cause` is the kind of the last error that an endpoint has sent, if there was one.
+ */
+declare const outcomeUnknown: (advice: string, cause: SmtError, details?: {}) => SmtError;
 /**
  * Wraps a signer's exception in an error that is not retryable. The retry loop would otherwise
  * blame the endpoint, and ask the user to sign again and again.
@@ -490,39 +451,6 @@ interface IncomingOptions extends WaitOptions {
     after?: string | null;
 }
 /**
- * The storage for signed payments, and also for signed calls if you pass it to a `Connection`.
- *
- * It holds no secrets. It has separate parts for each network and payer, so any number of wallets,
- * tabs and processes can share it. When the storage fails, the error's kind is `store`.
- */
-declare class Journal {
-    #private;
-    private constructor();
-    /**
-     * Opens the default journal. In a browser that is in IndexedDB. In Node it is in the folder
-     * `SMT_WALLET_DIR`, or else in `smt/wallet` in the user's data directory.
-     */
-    static durable(): Journal;
-    /**
-     * Opens a journal in a folder on a local disk, for Node. A missing folder is created with mode
-     * 0700.
-     */
-    static inFolder(folder: string): Journal;
-    /** Opens a journal in the origin's IndexedDB database of this name, for browsers. */
-    static inBrowser(database?: string): Journal;
-    /**
-     * Creates a journal in memory, for tests. It forgets unfinished payments when the process exits,
-     * so a later retry without an idempotency key pays again.
-     */
-    static inMemory(): Journal;
-    /** Stores a signed call durably, on behalf of a `Connection`. All arguments are in hex. */
-    putCall(genesis: string, id: string, operation: string): Promise<void>;
-    /** Removes a call whose caller has received its outcome. */
-    removeCall(genesis: string, id: string): Promise<void>;
-    /** Returns the stored calls of a network, in any order. */
-    listCalls(genesis: string): Promise<string[]>;
-}
-/**
  * Hashes bytes with BLAKE3 in the domain `context`. This is H(domain, bytes) in
  * `docs/reference/formats.md`.
  */
@@ -538,7 +466,7 @@ interface Signer {
     readonly publicKey: Uint8Array;
     /**
      * Returns the ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The
-     * library verifies the signature before it stores or sends anything.
+     * library verifies the signature before it sends anything.
      *
      * The id is the hash of `signed.record` in `signed.domain` (see `docs/reference/formats.md`), so
      * a signer can check what it signs.
@@ -713,8 +641,6 @@ declare class Network {
         bytes: Uint8Array;
         hash: Uint8Array;
     };
-    /** The genesis hashes, in hex, of the stopped networks from whose state this one restarted. */
-    readonly ancestors: string[];
     /**
      * Verifies a receipt (bytes or hex) offline, and returns the payment that it proves. Check the
      * payee, amount and memo yourself. Throws `bad_receipt` if the receipt is invalid.
@@ -722,7 +648,8 @@ declare class Network {
      * It also accepts the history receipt of a payment or reply that an object has sent. For a reply,
      * the result has `answer` or `refusal`.
      *
-     * A call takes about 10 ms. Hand-overs add about 100 ms once, plus 20 ms for each new hand-over.
+     * A call takes about 10 ms. Each new header, in a history receipt or a hand-over, adds about 50
+     * ms, and the first adds half a second.
      */
     verifyReceipt(receipt: Uint8Array | string): FinalPayment;
 }
@@ -747,20 +674,21 @@ interface Answer<T> extends Promise<T>, Stream<T> {
     /** A cache key, equal for the same connection, object, signer, method and arguments. */
     readonly key: string;
 }
+/** The options of a mutator. */
+interface CallOptions extends WaitOptions {
+    /**
+     * A request id from `Connection.newId`. However often you repeat the call with this id, it runs
+     * at most once, within five minutes of the id's time. Its outcome is verified.
+     */
+    id?: string | undefined;
+}
 /**
- * The options of a method that accepts money. If the call carries money, `timeout` is 30 seconds by
- * default.
+ * The options of a method that accepts money. If the call carries money, it is a payment, and `id`
+ * is the payment's request id, which does not expire.
  */
-interface PayingOptions extends WaitOptions {
+interface PayingOptions extends CallOptions {
     /** The money that the call carries. Without it, or with 0, the call is an ordinary one. */
     pay?: bigint | undefined;
-    /**
-     * As in `Wallet.pay`. Only a call with money supports an idempotency key, so a call that has a
-     * key but no money fails with `amount_zero`.
-     */
-    idempotencyKey?: string | undefined;
-    /** As in `Wallet.pay`. */
-    idempotencyPeriod?: number | undefined;
 }
 /** The options of an object's client. */
 interface ClientOptions {
@@ -804,23 +732,27 @@ declare class SharedObject {
     get objectAddress(): Address;
     /**
      * Calls a mutator. The call takes effect at most once, however often connections and nodes fail
-     * meanwhile. By default it waits 30 seconds for an endpoint, and 150 seconds for the outcome.
+     * meanwhile.
      *
-     * Its errors include:
+     * With the option `id`, the answer is verified, and so are the errors that are `final`: a refusal
+     * or failure of the program, `expired`, and `id_mismatch`. After any other error, repeat the call
+     * with the same id. Calls with ids can overtake other calls, and wait 30 seconds by default.
      *
-     * - `timeout`, `unreachable`, `cancelled` and `closed`: nothing was sent.
+     * Without an id, the outcome is the endpoint's word, and repeating the call makes a new one. By
+     * default it waits 30 seconds for an endpoint, and 150 seconds for the outcome. Errors include:
+     *
+     * - `timeout`, `unreachable`, `aborted` and `closed`: nothing was sent.
      * - `outcome_unknown`, which replaces those four errors once the call is signed.
      * - `operation_expired`: the call could not run within two minutes, and has had no effect.
      * - `no_gas`: nobody pays for the call.
      * - `rate_used_up`: the sponsor's rate is exhausted, and does not recover before the timeout.
      */
-    change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T>;
+    change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: CallOptions): Promise<T>;
     /**
      * Calls a mutator that accepts money. Without money this is the same as `change`.
      *
      * With money, the call is a payment from the signer. So it follows the rules of `Wallet.pay`, and
-     * the object's answer or refusal is verified. The payment is stored in the connection's
-     * `Journal`, or else in the default journal.
+     * the object's answer or refusal is verified.
      */
     changePaying<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: PayingOptions): Promise<T>;
     /**
@@ -979,6 +911,58 @@ interface PagesOptions<T> {
      */
     key?: ((row: T) => string | number | bigint) | undefined;
 }
+/** The hash domain of a payment's id. */
+declare const PAYMENT_CONTEXT = "smt 2026-11-20 payment";
+declare const MEMO_BYTES_MAX = 64;
+/** The maximum size of the arguments of a call that carries money, and of its answer. */
+declare const SENT_BYTES_MAX = 1024;
+declare const CALL_BYTES_MAX: number;
+/** The fields of a payment that the user chooses. */
+interface Terms {
+    payee: Uint8Array;
+    amount: bigint;
+    memo: Uint8Array;
+}
+/**
+ * What has used a request id:
+ *
+ * - `paid`: a payment of money.
+ * - `cancelled`: a payment of 0 to oneself. No other payment has had the id, or ever will.
+ * - `revoked`: the same with the memo `revoke`. It is accepted even for an id that is used or too
+ *   old, so it proves only that no later payment will have the id.
+ */
+type RequestState = "paid" | "cancelled" | "revoked";
+/** A parsed payment with its signature. */
+interface SignedPayment extends Terms {
+    id: Uint8Array;
+    network: number;
+    /** The payer's public key. */
+    payerKey: Uint8Array;
+    seq: bigint;
+    /** Absent for the nil id. */
+    requestId: string | undefined;
+    signature: Uint8Array;
+    /** The whole encoded payment, including the signature. */
+    bytes: Uint8Array;
+}
+/** Returns the address of a public key's account, as 32 bytes. */
+declare const accountOf: (publicKey: Uint8Array) => Uint8Array;
+/** Returns whether an address is an object's: its second half is the complement of the first. */
+declare const isObject: (address: Uint8Array) => boolean;
+/** Builds the memo with which a payment calls a method. `args` is a CBOR array. */
+declare const callMemo: (method: number, args: Uint8Array) => Uint8Array;
+/** Returns the size limit for this memo, which is higher if the memo calls an object's method. */
+declare const memoBytesMax: (payee: Uint8Array, memo: Uint8Array) => number;
+/** Decodes a memo as UTF-8. Invalid bytes become U+FFFD. */
+declare const memoTextOf: (memo: Uint8Array) => string;
+/** Returns the terms of a cancellation or a revocation by this account. */
+declare const endingTerms: (account: Uint8Array, state: "cancelled" | "revoked") => Terms;
+/** Returns what a valid signed payment does to its request id. */
+declare const stateOf: ({ amount, memo }: Pick<Terms, "amount" | "memo">) => RequestState;
+/** Encodes a payment without its signature. */
+declare function paymentRecord(network: number, payerKey: Uint8Array, seq: bigint, terms: Terms, requestId: string): Uint8Array;
+/** Reads a signed payment. Its signature is not checked. */
+declare function readPayment(reader: Reader): SignedPayment;
 /** The options of `Presence.join`. `timeout` and `signal` apply only to the initial join. */
 interface JoinOptions extends WaitOptions {
     /**
@@ -1009,10 +993,47 @@ declare class Presence<T> {
     /** Joins as the client's signer with this value. Has the errors of `SharedObject.change`. */
     join(value: T, options?: JoinOptions): Promise<PresenceSession<T>>;
 }
+/** Throws `bad_proof` unless the condition holds. */
+declare function need(holds: unknown, why: string): asserts holds;
+/**
+ * Runs `verify`. If that throws, throws an error of this `kind`, with `what` as the prefix of its
+ * message.
+ */
+declare function verifying<T>(kind: string, what: string, verify: () => T): T;
+declare const isHex: (text: unknown) => text is string;
+/** Decodes untrusted hex. Throws unless it is valid, and has `length` bytes if that is given. */
+declare function bytesOf(hex: unknown, length?: number): Uint8Array;
+/** Checks the mark and the version of a genesis, receipt or verdict, and returns what follows. */
+declare function contentOf(bytes: Uint8Array, mark: "gens" | "rcpt" | "hist" | "vrdt"): Uint8Array;
+/** Reads consecutive fields from a byte array. Integers are little-endian. */
+declare class Reader {
+    private readonly bytes;
+    /** The number of bytes read so far. */
+    at: number;
+    constructor(bytes: Uint8Array);
+    /** Reads the next `length` bytes without copying them. Throws if too few are left. */
+    take(length: number): Uint8Array;
+    /** Reads an unsigned integer of `length` bytes, which must be at most 4. */
+    number(length: number): number;
+    /** Reads a byte that must be 0 or 1. */
+    flag(): boolean;
+    u64(): bigint;
+    /** Reads a length (u32) of at most `lengthMax`, and returns a copy of that many bytes. */
+    sized(lengthMax: number): Uint8Array;
+    /** Reads a count (u32) of at most `countMax`, and then calls `item` to read each item. */
+    list<T>(countMax: number, item: () => T): T[];
+    /** Returns the bytes that have been read since the offset `start`. */
+    since(start: number): Uint8Array;
+    get isAtEnd(): boolean;
+    /** Throws if any bytes are left. */
+    end(): void;
+}
 /** A payment that a receipt proves. Every field comes from the verified bytes. */
 interface FinalPayment {
-    /** The payment's id, in hex. */
+    /** The payment's hash, in hex. */
     id: string;
+    /** The payer's request id. Absent if the payment has none, as those of objects do. */
+    requestId?: string;
     payer: Address;
     payee: Address;
     amount: bigint;
@@ -1064,6 +1085,11 @@ interface CreateOptions extends WaitOptions {
 /** Returns the hash that identifies a program, in hex. */
 declare const programHash: (module: Uint8Array) => string;
 /**
+ * Makes a request id from this device's clock, without any network. Store it with your order, and
+ * pass it to every attempt to pay that order. If the clock may be behind, use `Connection.newId`.
+ */
+declare const newId: () => string;
+/**
  * A sequence of values that continues across lost connections. Consume it with callbacks or with
  * `for await`.
  */
@@ -1110,7 +1136,7 @@ interface WaitOptions {
      * function documents another. `Infinity` is allowed.
      */
     timeout?: number | undefined;
-    /** Aborting this signal makes the function fail with `cancelled`. */
+    /** Aborting this signal makes the function fail with `aborted`. */
     signal?: Signal | undefined;
 }
 /** The default timeout. */
@@ -1126,14 +1152,14 @@ declare class Deadline implements WaitOptions {
     constructor({ timeout, signal }?: WaitOptions, defaultMs?: number);
     get leftMs(): number;
     get timeout(): number;
-    /** Throws `cancelled` if the signal is aborted, or `timeout` if the deadline has passed. */
+    /** Throws `aborted` if the signal is aborted, or `timeout` if the deadline has passed. */
     check(): void;
     /**
-     * Waits for `work`, but fails early with `timeout` or `cancelled`. That does not stop the work
+     * Waits for `work`, but fails early with `timeout` or `aborted`. That does not stop the work
      * itself.
      */
     race<T>(work: T | PromiseLike<T>): Promise<T>;
-    /** Sleeps for `ms`, but fails early with `timeout` or `cancelled`. */
+    /** Sleeps for `ms`, but fails early with `timeout` or `aborted`. */
     sleep(ms: number): Promise<void>;
 }
 /**
@@ -1149,28 +1175,15 @@ declare function shared<T>(work: () => Promise<T>): () => Promise<T>;
  * spend the money.
  */
 type Stage = "final" | "snapshotted" | "credited";
-interface WalletOptions {
-    /**
-     * A journal, or the path of its folder. The default is the connection's `Journal`, or else
-     * `Journal.durable()`. All wallets with the same signing key need the same journal.
-     */
-    journal?: Journal | string;
-}
 /** The options of `Wallet.pay`. `timeout` is 30 seconds by default. */
 interface PayOptions extends WaitOptions {
     /** At most 64 bytes. Everybody can read it. */
     memo?: string | Uint8Array;
     /**
-     * Identifies this purchase, in 1 to 255 bytes. Every call with the same idempotency key returns
-     * the same payment, even on other devices. It is not secret: anyone who guesses it can check the
-     * guess against the payment.
+     * The request id, from `newId`. It pays at most once from this account, on any device. Without
+     * it, each call makes a new payment.
      */
-    idempotencyKey?: string;
-    /**
-     * How far back to search for a payment that another device has made with the idempotency key, in
-     * milliseconds. The default is 24 hours, and 0 turns the search off.
-     */
-    idempotencyPeriod?: number;
+    id?: string | undefined;
     /**
      * The stage to wait for. For a payment to an ordinary account, the default is `final`. A payment
      * to an object waits for the object's reply, unless you pass `final`.
@@ -1181,14 +1194,9 @@ interface PayOptions extends WaitOptions {
 interface Payout {
     payee: Address;
     amount: bigint;
-    idempotencyKey: string;
+    id: string;
     memo?: string | Uint8Array;
 }
-/**
- * The options of `Wallet.payMany`. `timeout` applies to each group of 1,000 payments, and is 30
- * seconds by default.
- */
-type PayManyOptions = Pick<PayOptions, "idempotencyPeriod" | "timeout" | "signal">;
 /** What has become of a payout: either `payment`, or the `error` that `pay` would have thrown. */
 type PayoutResult = {
     payment: Payment;
@@ -1199,6 +1207,8 @@ type PayoutResult = {
 };
 /** The options of buying gas or storage. */
 interface BuyOptions extends WaitOptions {
+    /** As in `pay`. Set `near` too, because another shard's registry would be another payee. */
+    id?: string | undefined;
     /**
      * If the holder is not an object, it gets the gas or storage in the shard of this address. The
      * default is the endpoint's shard.
@@ -1216,40 +1226,26 @@ interface Payment extends FinalPayment {
     replyReceipt?: string;
     /** The signed payment, in hex. */
     bytes: string;
-    idempotencyKey?: string;
-    /** Whether an earlier call has signed this payment, perhaps on another device. */
+    requestId: string;
+    /** Whether this call has signed nothing, because the request id was already used. */
     replayed: boolean;
 }
-/** A signed payment whose outcome no caller has received. It might already be final. */
-interface OpenPayment extends Pick<FinalPayment, "id" | "seq" | "payee" | "amount" | "memo" | "memoText"> {
-    idempotencyKey?: string;
-}
-/**
- * What `finishPayments` has found: either `payment` or `error`. After `outcome_unknown` the payment
- * is still open.
- */
-interface FinishedPayment {
-    open: OpenPayment;
-    payment?: Payment;
-    error?: SmtError;
+/** The verified payment that has used a request id, and what it has done to that id. */
+interface Settlement extends Payment {
+    state: RequestState;
 }
 /**
  * Makes payments from the account of one signing key.
  *
- * A payment is stored in the journal before it is sent, and is only ever resent as the same bytes.
- * It counts as paid once its receipt is verified against the genesis, and as void once a proof
- * shows that something else has consumed its seq. No other answer of an endpoint is final.
- *
- * Payments are signed, stored and submitted in groups of one or more. The wallet finishes a pending
- * group before it signs the next.
+ * Give each payment a request id, store that with your order, and repeat `pay` until you get an
+ * answer. The wallet itself stores nothing, so any number of processes and devices can share a key.
  *
  * A wallet needs the verified genesis. Without the connection's option `genesis` it works only on
  * development networks, and otherwise fails with `no_genesis`.
  */
 declare class Wallet {
     #private;
-    /** Creates a wallet. `options` can also be just the journal, or the path of its folder. */
-    constructor(connection: Connection, signer: Signer, options?: WalletOptions | Journal | string);
+    constructor(connection: Connection, signer: Signer);
     address(options?: WaitOptions): Promise<Address>;
     /**
      * Returns the balance, as reported by the endpoint without proof. It reflects this wallet's
@@ -1258,62 +1254,45 @@ declare class Wallet {
     balance(options?: WaitOptions): Promise<bigint>;
     /** Returns the fee that each payment costs in addition to its amount, from the genesis. */
     fee(options?: WaitOptions): Promise<bigint>;
-    /**
-     * Returns the largest amount that one payment can transfer now: the balance minus the fee. A
-     * payment of more would block the wallet. So this waits for a proof of the balance, which takes
-     * an epoch if the balance has just changed.
-     */
+    /** Returns the largest amount that one payment can transfer now: the balance minus the fee. */
     payable(options?: WaitOptions): Promise<bigint>;
     /**
-     * Pays the amount and the fee. Returns when the receipt is verified and the payment has reached
-     * the stage `wait`.
+     * Pays the amount and the fee, unless the request id has already paid them. Returns when the
+     * receipt is verified and the payment has reached the stage `wait`.
      *
-     * Without an idempotency key, each call makes a new payment, with one exception. If
-     * `openPayments` has a payment without a key and with the same payee, amount and memo, and no
-     * other call is sending it, this call resumes that payment and sets `replayed`.
+     * An error that is not `final` settles nothing. Repeat the call with the same id, which is in
+     * `details.request_id`, or `cancel` it. The kinds include:
      *
-     * An error's kind tells you what has happened to the money:
-     *
-     * - `outcome_unknown`: the payment can still happen. Call again with the same values.
-     * - `paid`: the payment is final, but has not reached `wait`.
-     * - `void`: nothing was paid.
-     * - Any other kind: this call has signed nothing that can be paid.
-     *
-     * With an idempotency key, the call never fails with `void`. It checks again whether another
-     * device has paid with the key, and otherwise signs at the next seq. If it cannot complete that
-     * search, it signs nothing and fails with `outcome_unknown`.
+     * - `cancelled` and `id_mismatch`, both final: the id is cancelled, or has paid other terms.
+     * - `outcome_unknown`: there was no answer in time.
+     * - `paid`: the payment has happened, but has not reached `wait`.
+     * - `too_old` and `revoked`: only the archive shows whether the id has paid.
      *
      * A payment to an object returns with the object's verified `answer`. If the object refuses the
-     * payment, the error has `refused` set, and the money is on its way back.
+     * payment, the error is final and has `refused` set, and the money is on its way back.
      */
     pay(payee: Address, amount: bigint, options?: PayOptions): Promise<Payment>;
     /**
      * Makes many payments, much faster than `pay` would. Returns the payment or the error of each
-     * payout, in the order of the list. Repeat the call until no error is retryable. As long as you
-     * use the same journal, no idempotency key is paid twice.
+     * payout, in the order of the list. Repeat the call until every error is `final`. `timeout`
+     * applies to each 1,000 payouts.
      *
-     * Up to 1,000 payments are signed, stored and submitted at once. A signed payment cannot be
-     * withdrawn, so finish a list with the journal that began it. After that, wait two minutes before
-     * you use the list's idempotency keys with another journal.
-     *
-     * The call throws only if it has signed nothing. It first checks that each payout is valid, and
-     * that the account can afford all unpaid payouts. The error for an invalid payout has
-     * `details.index`.
+     * If the account cannot afford all unpaid payouts, none of them is signed. The call throws only
+     * before it has signed anything, such as for an invalid payout, whose error has `details.index`.
      */
-    payMany(payouts: readonly Payout[], options?: PayManyOptions): Promise<PayoutResult[]>;
+    payMany(payouts: readonly Payout[], options?: WaitOptions): Promise<PayoutResult[]>;
     /**
-     * Returns the payments whose outcome no caller has received, ordered by seq. They include
-     * payments that are currently being sent.
+     * Makes sure that a request id pays nothing from now on, which costs a fee. The result's `state`
+     * tells which came first: `cancelled` proves that the id has never paid, whereas `paid` comes
+     * with the payment. Repeat the call until it returns.
      */
-    openPayments(options?: WaitOptions): Promise<OpenPayment[]>;
+    cancel(id: string, options?: WaitOptions): Promise<Settlement>;
     /**
-     * Resends the open payments until their outcomes are known, and returns them ordered by seq. Call
-     * it when your application starts.
-     *
-     * A payment without an idempotency key is left out if a running call of `pay` is sending it,
-     * because exactly one caller must receive it as a success.
+     * Works like `cancel`, but also for an id that is `too_old`. The state `revoked` proves only that
+     * the id will not pay later. Whether it has paid before shows in the archive's export, between your
+     * order and the revocation.
      */
-    finishPayments(options?: WaitOptions): Promise<FinishedPayment[]>;
+    revoke(id: string, options?: WaitOptions): Promise<Settlement>;
     /**
      * Waits until the endpoint reports that a payment has reached a stage. For a payment to an
      * object, it waits for the object's verified reply, as `pay` does.
@@ -1332,21 +1311,21 @@ declare class Wallet {
     faucet(amount?: bigint, options?: WaitOptions): Promise<void>;
     /**
      * Spends `amount` on gas for `holder`, which is an object or an ordinary account. This is a
-     * payment to a registry, so it has the same errors as `pay`.
+     * payment to a registry, so it has the same errors as `pay`. The shard is one of that payment's
+     * terms, so give `near` with an `id`.
      */
     buyGas(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment>;
     /** Buys as many units of storage as `amount` pays for, like `buyGas`. The rest is refunded. */
     buyStorage(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment>;
 }
 export { BrowserKey };
-export { type CallJournal, type FinishedCall, type OpenCall };
 export { decode, encode, type Plain };
 export { Connection, type ConnectionOptions, type NodeInfo };
 export { SmtError };
 export { type Address, foreign, type Form, formOf, t, type Type };
 export { type Cost, type Gas, type Simulation };
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer };
-export { type Answer, type ClientOptions, type ObjectEvent, type ObjectProof, type PayingOptions, SharedObject, };
+export { type Answer, type CallOptions, type ClientOptions, type ObjectEvent, type ObjectProof, type PayingOptions, SharedObject, };
 export { type Emitted, type Operation, type Sent };
 export { type CreateOptions, programHash };
 export { type Stream };
@@ -1359,8 +1338,8 @@ export { type Cursor, type Page, type PagedQuery, type PageRange, queryKey, rows
 export { type PagesOptions };
 export { type JoinOptions, Presence, type PresenceSession };
 export { type HistoryEntry, type IncomingOptions, type IncomingPayment };
-export { Journal };
 export { type Currency, type Network, type Prices, verifyGenesis };
+export { type RequestState };
 export { type FinalPayment, type Refusal };
-export { type BuyOptions, type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions, };
-export { type PayManyOptions, type Payout, type PayoutResult };
+export { newId };
+export { type BuyOptions, type Payment, type PayOptions, type Payout, type PayoutResult, type Settlement, type Stage, Wallet, };

@@ -1,21 +1,20 @@
 // Signs calls of shared objects (operations), and submits them until their outcome is known. Each
 // `Connection` has one `Calls`, which all clients of objects on that connection share.
 //
-// A call is signed only once, and every retry sends the same bytes. So the call takes effect at
-// most once, no matter what an endpoint answers.
+// A call with a request id is seq 0 of a lane that follows from the id, so it runs at most once
+// however often it is signed. Only a verified verdict of the object's shard decides it.
 //
-// The calls of one key to one object share a lane, so they run in the order in which they were
-// made. A new lane begins in two cases:
+// A call without an id is signed only once, and every retry sends the same bytes. Its outcome is
+// the endpoint's word. Such calls of one key to one object share a lane, so they run in the order
+// in which they were made. A new lane begins in two cases:
 //
 // - A call has failed, and may or may not have used its seq. Later calls in its lane might wait
 //   forever for that seq.
 // - The lane has been idle for a minute. The shard forgets a lane whose calls have all expired.
 //
-// An endpoint can *reject* a call instead of passing it to the log. It does so if nobody pays for
-// the call, or if the caller is a guest and the call fails in a trial run. A rejection is final
-// only if no earlier attempt can have been accepted, if one more endpoint confirms it for each
-// attempt that got no reply, or once the call has expired. A rejected call
-// would also block the later calls in its lane, so a guest signs one call at a time.
+// An endpoint can *turn away* a call instead of passing it to the log, for example if nobody pays
+// for it, or if the caller is a guest and the call fails in a trial run. That would block the later
+// calls in its lane, so a guest signs one call at a time.
 //
 // This file also tracks the highest ordinal seen for each object, so that reads never go back in
 // time.
@@ -25,57 +24,22 @@
 // deadline or when the connection closes. `FORGOTTEN` lists the errors of an endpoint that no
 // longer has a call's outcome.
 import { equalBytes } from "@noble/curves/utils.js";
-import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, concatBytes, randomBytes } from "@noble/hashes/utils.js";
+import { type Clocks } from "./clock.js";
 import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
-import { distrust } from "./distrust.js";
-import { badReply, isOfEndpoint, SmtError } from "./error.js";
+import { distrust, unsettled } from "./distrust.js";
+import { badReply, isOfEndpoint, outcomeUnknown, SmtError, TEXT_MAX } from "./error.js";
 import { type Address } from "./form.js";
-import {
-  addressBytes,
-  addressOf,
-  addressText,
-  digest,
-  little,
-  publicKeyOf,
-  type Signer,
-  signRecord,
-} from "./key.js";
+import { addressBytes, digest, little, publicKeyOf, type Signer, signRecord } from "./key.js";
 import { type Link } from "./link.js";
 import { type Network } from "./network.js";
+import { bytesOf } from "./reader.js";
 import { bytesField, u64Field } from "./reply.js";
-import { FORGOTTEN } from "./retry.js";
-import { headOf, TurnedAway } from "./turned-away.js";
-import { Deadline, PATIENCE_MS, shared, type WaitOptions, sleep } from "./wait.js";
-
-/**
- * Stores signed calls until their callers have received the outcome. `genesis` (the network's
- * genesis hash), `id` and `operation` (the signed bytes) are in hex.
- */
-export interface CallJournal {
-  /** Stores a call. The call must be durable when the promise resolves. */
-  putCall(genesis: string, id: string, operation: string): Promise<void>;
-  removeCall(genesis: string, id: string): Promise<void>;
-  /** Returns the `operation` of each stored call. */
-  listCalls(genesis: string): Promise<string[]>;
-}
-
-/** A signed call whose outcome no caller has received. */
-export interface OpenCall {
-  id: string;
-  object: Address;
-  caller: Address;
-  method: number;
-  /** The arguments, encoded as CBOR. */
-  arguments: Uint8Array;
-  /** The signed bytes in hex, for `smt_submitOperation`. */
-  operation: string;
-}
-
-/** The outcome of an `OpenCall`: its answer in CBOR, or its error. */
-export type FinishedCall =
-  | { call: OpenCall; answer: Uint8Array; error?: undefined }
-  | { call: OpenCall; answer?: undefined; error: SmtError };
+import { checkedId, idBytes, idTimeMs, type Invocation, withInvocation } from "./request.js";
+import { despiteRateLimit, FORGOTTEN } from "./retry.js";
+import { argumentsDigest, type CallId, type RanCall, readVerdict } from "./verdict.js";
+import { Deadline, PATIENCE_MS, type WaitOptions } from "./wait.js";
 
 /** A call before it is signed. */
 export interface Unsigned {
@@ -88,8 +52,8 @@ export interface Unsigned {
    * registry, which the signer always pays for.
    */
   payer?: "caller" | undefined;
-  /** Keeps the call out of the journal, so that it is not resent after a restart. */
-  skipsJournal?: boolean;
+  /** The request id, if the call has one. */
+  id?: string | undefined;
 }
 
 /** A call that has succeeded. Its answer is CBOR. */
@@ -100,18 +64,18 @@ interface Outcome {
   isGuest: boolean;
 }
 
-/** What the attempts to submit a call have shown so far. */
-interface Attempts {
-  /** Whether some endpoint might have accepted the call. */
-  isInDoubt: boolean;
-  /** Whether the call was already in doubt before the last attempt. */
-  wasInDoubt?: boolean;
-  /** The number of attempts without a reply. Undefined if there is any other doubt. */
-  silent?: number | undefined;
-  /** The error with which an endpoint last rejected the call. */
-  rejection?: SmtError;
-  /** The last error that an endpoint has sent, and the URLs of the other endpoints. */
-  report?: { error: SmtError; others: string[] };
+/** A call that is ready to be signed, once it has a place in a lane. */
+interface Draft extends Invocation {
+  unsigned: Unsigned;
+  signer: Signer;
+}
+
+/** A signed call. */
+interface SignedCall extends CallId {
+  /** The hash of this attempt, in hex. */
+  hash: string;
+  /** The signed bytes, in hex. */
+  operation: string;
 }
 
 /** The client's state of a lane, whose calls run in the order of their seqs. */
@@ -120,8 +84,6 @@ interface Lane {
   number: Uint8Array;
   /** The seq of the next call. */
   next: number;
-  /** The seq of the last call that has gone to the signer. */
-  offered?: number;
   /** The number of calls that are signed and still being submitted. */
   inFlight: number;
   /**
@@ -142,34 +104,27 @@ interface CallQueue {
   lane?: Lane | undefined;
 }
 
-/** What is known of a shard's time. */
-interface Clock {
-  /** Asks the endpoint how many milliseconds the shard's time is ahead of `Date.now()`. */
-  measure: () => Promise<number>;
-  /** The last result of `measure`, and the local time at which it arrived. */
-  last?: { aheadMs: number; at: number } | undefined;
-}
-
 const DOMAIN = "smt 2026-12-22 operation";
 /** The maximum number of calls in flight in one lane. */
 const IN_FLIGHT_MAX = 64;
-/** The time from signing a call until it expires. */
+/** The time from signing a call without an id until it expires. */
 const CALL_LIFETIME_MS = 120_000;
-/** The time in which other endpoints must confirm a failure. */
-const CONFIRM_MS = 4_000;
-/** The pause after an endpoint that could not confirm a failure, and will be asked again. */
-const CONFIRM_PAUSE_MS = 200;
-/** How long to wait for one endpoint's confirmation before the next endpoint is asked. */
-const ASIDE_MS = 1_500;
-/** How long a request to confirm a conclusive failure stays open, while others are asked too. */
-const PATIENT_MS = 10_000;
-/**
- * The limit on how far a shard's time is ahead of this device's clock. A day covers a clock that is
- * set to the wrong time zone. There must be a limit because a call's expiry is computed from the
- * time that the endpoint reports. By reporting a later time, a lying endpoint can withhold a call
- * and submit it that much later.
- */
-const AHEAD_MS_MAX = 86_400_000;
+/** The time from the making of an id until its call expires. */
+const ID_LIFETIME_MS = 300_000;
+/** The errors with which an endpoint turns a call away, besides a failed trial. */
+const TURNED_AWAY = [
+  ...["no_gas", "rate_used_up", "unknown_object", "expires_too_late"],
+  ...["operation_too_long", "bad_signature", "weak_key"],
+];
+/** The failures of a call that are not a refusal. The first two are names for the same one. */
+const FAILURES = [
+  ...["unknown_method", "no_such_method"],
+  ...["invalid_arguments", "out_of_fuel", "panicked", "trapped"],
+];
+const FORGOTTEN_CALL =
+  "the endpoint says that the call can no longer run, and that too few replicas remember whether " +
+  "it has: read the object's state. If the id is fresh, this device's clock is behind: make ids " +
+  "with `connection.newId`";
 /**
  * How often a call is resent when an endpoint no longer has its outcome, in order to find an
  * endpoint with a longer history. This is enough to try a few endpoints.
@@ -180,11 +135,8 @@ const HISTORY_RETRIES_MAX = 8;
 export class Calls {
   readonly #connection: Connection;
   readonly #link: Link;
-  readonly #journal: CallJournal | undefined;
+  readonly #clocks: Clocks;
   readonly #queues = new Map<string, CallQueue>();
-  readonly #turnedAway = new TurnedAway();
-  /** Ids of the calls that this connection is sending. */
-  readonly #sending = new Set<string>();
   /** For each object, the highest ordinal reported since the last move to `#unconfirmed`. */
   readonly #newest = new Map<Address, bigint>();
   /**
@@ -192,13 +144,11 @@ export class Calls {
    * dropped when that read returns. See `beginConfirmedRead`.
    */
   readonly #unconfirmed = new Map<Address, bigint>();
-  /** The shards' clocks, by shard index. */
-  readonly #clocks = new Map<number, Clock>();
 
-  constructor(connection: Connection, link: Link, journal: CallJournal | undefined) {
+  constructor(connection: Connection, link: Link, clocks: Clocks) {
     this.#connection = connection;
     this.#link = link;
-    this.#journal = journal;
+    this.#clocks = clocks;
   }
 
   /**
@@ -252,94 +202,13 @@ export class Calls {
    * Signs a call and sends it until it has an outcome. See `SharedObject.change` for the errors.
    */
   async make(signer: Signer, unsigned: Unsigned, options: WaitOptions = {}): Promise<Outcome> {
-    const overallDeadline = new Deadline(options, Infinity);
-    const name = `${unsigned.object} ${bytesToHex(publicKeyOf(signer))} ${unsigned.payer}`;
-    const queue = this.#queues.get(name) ?? { signed: Promise.resolve() };
-    this.#queues.set(name, queue);
-
-    const deadlineOr = (defaultMs: number) =>
-      options.timeout === undefined ? new Deadline(options, defaultMs) : overallDeadline;
-    // An endpoint still reports the outcome of an expired call, so keep submitting the call for a
-    // while after its expiry.
-    const outcomeDeadline = () => deadlineOr(CALL_LIFETIME_MS + PATIENCE_MS);
-
-    // A repeat keeps its turn until it has an outcome, so that no later call overtakes it.
-    const turn = queue.signed;
-    const signOrRepeat = async () => {
-      for (;;) {
-        const deadline = deadlineOr(PATIENCE_MS);
-        const done =
-          (await this.#sign(signer, unsigned, queue, turn, deadline, overallDeadline, true)) ??
-          (await this.#repeat(signer, unsigned, queue, outcomeDeadline()));
-        if (done) return done;
-      }
-    };
-    const signing = signOrRepeat();
-    queue.signed = Promise.allSettled([turn, signing]).then(() => {});
-    const done = await signing;
-    if ("answer" in done) return done;
-    const { network, call, lane, clock, before } = done;
+    const draft: Draft = { unsigned, signer, id: undefined, isSigned: false };
     try {
-      const outcome = await this.#deliver(
-        network,
-        call,
-        outcomeDeadline(),
-        { isInDoubt: false, silent: 0 },
-        unsigned.skipsJournal,
-      );
-      lane.mayBeGuest = outcome.isGuest && network.prices !== undefined;
-      return outcome;
+      if (unsigned.id === undefined) return await this.#makeInOrder(draft, options);
+      draft.id = checkedId(unsigned.id);
+      return await this.#makeWithId(draft, draft.id, new Deadline(options));
     } catch (error) {
-      // An error has an ordinal only if the call has run. If it has none, the call's seq might stay
-      // unused, so the next call begins a new lane, and measures the shard's time again.
-      const hasRun = this.recordOrdinal(call.object, error as SmtError);
-      // But a rejected call leaves its seq to the next one, which thereby cancels it. That is
-      // possible only if no later seq has gone to the signer.
-      if (isRejection(error as SmtError) && lane.offered === before.next)
-        Object.assign(lane, before);
-      else if (!hasRun && queue.lane === lane) queue.lane = clock.last = undefined;
-      if (!isRejection(error as SmtError)) throw error;
-      throw this.#turnedAway.remember(call, error as SmtError, unsigned);
-    } finally {
-      lane.inFlight--;
-      lane.freed?.();
-    }
-  }
-
-  /**
-   * Resubmits a turned-away call that equals `unsigned`, and returns its outcome. Returns nothing
-   * if there is no such call, or if it can never run.
-   */
-  async #repeat(
-    signer: Signer,
-    unsigned: Unsigned,
-    { lane }: CallQueue,
-    deadline: Deadline,
-  ): Promise<Outcome | undefined> {
-    const network = await this.#connection.network(deadline);
-    // The call may be in an older lane, where it could overtake the calls in flight.
-    while (lane?.inFlight)
-      await this.#link.until(new Promise<void>((wake) => (lane.freed = wake)), deadline);
-    const call = this.#turnedAway.find(network.network, publicKeyOf(signer), unsigned);
-    if (!call) return undefined;
-    await this.#store(network, call, unsigned);
-    this.#turnedAway.forget(call);
-    // The call may use its seq now, so no lane can offer that seq to the next call.
-    const head = headOf(call);
-    const queue = [...this.#queues.values()].find(
-      ({ lane }) => lane && lane.next === head.seq && equalBytes(lane.number, head.lane),
-    );
-    const paused = queue?.lane;
-    if (queue) queue.lane = undefined;
-    try {
-      const attempts = { isInDoubt: false, silent: 0 };
-      return await this.#deliver(network, call, deadline, attempts, unsigned.skipsJournal);
-    } catch (thrown) {
-      const error = thrown as SmtError;
-      if (error.is("operation_expired", "seq_used")) return undefined;
-      if (this.recordOrdinal(call.object, error) || error.is("outcome_unknown")) throw error;
-      if (queue) queue.lane ??= paused;
-      throw this.#turnedAway.remember(call, error, unsigned);
+      throw error instanceof SmtError ? withInvocation(error, draft) : error;
     }
   }
 
@@ -348,134 +217,133 @@ export class Calls {
    * Returns the signed bytes in hex.
    */
   async signAlone(signer: Signer, unsigned: Unsigned, options: WaitOptions): Promise<string> {
-    const [queue, deadline] = [{ signed: Promise.resolve() }, new Deadline(options)];
-    const signed = await this.#sign(
-      signer,
-      { ...unsigned, skipsJournal: true },
-      queue,
-      queue.signed,
+    const deadline = new Deadline(options);
+    const network = await this.#connection.network(deadline);
+    const aheadMs = await this.#clocks.aheadMs(
+      homeOf(unsigned, network),
+      unsigned.object,
       deadline,
-      deadline,
-      false,
     );
-    const { call } = signed!;
-    this.#sending.delete(call.id);
-    return call.operation;
-  }
-
-  /** Returns the journal's calls that this connection is not sending, oldest first. */
-  async open(options?: WaitOptions): Promise<OpenCall[]> {
-    if (!this.#journal) return [];
-    const network = await this.#connection.network(options);
-    // Copy the set first, to also exclude calls that finish while the journal is being read.
-    const sending = new Set(this.#sending);
-    const stored = (await this.#journal.listCalls(network.hash)).map((operation) =>
-      hexToBytes(operation),
-    );
-    const expiry = (signed: Uint8Array) => new DataView(signed.buffer).getBigUint64(84, true);
-    const seq = (signed: Uint8Array) => new DataView(signed.buffer).getBigUint64(76, true);
-    stored.sort((one, other) => Number(expiry(one) - expiry(other) || seq(one) - seq(other)));
-    return stored
-      .map((signed) => openCall(signed, network))
-      .filter(({ id }) => !sending.has(id) && !this.#sending.has(id));
-  }
-
-  /** Resends all calls that `open` returns, and returns the outcome of each. */
-  async finish(options?: WaitOptions): Promise<FinishedCall[]> {
-    const deadline = new Deadline(options, CALL_LIFETIME_MS + PATIENCE_MS);
-    const calls = await this.open(options);
-    const finish = async (call: OpenCall): Promise<FinishedCall> => {
-      const network = await this.#connection.network();
-      try {
-        return {
-          call,
-          answer: (await this.#deliver(network, call, deadline, { isInDoubt: true })).answer,
-        };
-      } catch (thrown) {
-        const error = thrown as SmtError;
-        this.recordOrdinal(call.object, error);
-        // No endpoint has enough history to know the outcome. Remove the call, or it would stay in
-        // the journal forever.
-        if (error.is("outcome_unknown") && FORGOTTEN.includes(error.details.cause ?? ""))
-          await this.#removeFromJournal(network, call);
-        return { call, error };
-      }
+    const draft = { unsigned, signer, id: undefined, isSigned: false };
+    const place = {
+      lane: randomBytes(8),
+      seq: 0,
+      expiresMs: Date.now() + aheadMs + CALL_LIFETIME_MS,
     };
-    return Promise.all(calls.map(finish));
+    return (await this.#link.until(sign(draft, network, place), deadline)).operation;
+  }
+
+  /** Signs a call with a request id, and submits it until a verdict decides it. */
+  async #makeWithId(draft: Draft, id: string, deadline: Deadline): Promise<Outcome> {
+    const network = await this.#connection.network(deadline);
+    const lane = digest("smt 2027-01-03 request lane", idBytes(id)).subarray(0, 8);
+    const place = { lane, seq: 0, expiresMs: idTimeMs(id) + ID_LIFETIME_MS };
+    deadline.check();
+    const call = await this.#link.until(sign(draft, network, place), deadline);
+    const decision = await this.#connection
+      .repeat(() => this.#decide(call, network, deadline).catch(distrust), deadline)
+      .catch((error) => {
+        throw outcomeUnknown("the call may have run, so repeat it with the same id", error);
+      });
+    if (decision instanceof SmtError) {
+      this.#connection.leave(decision);
+      throw decision;
+    }
+    if (decision.ran) this.recordOrdinal(draft.unsigned.object, decision.ran.ordinal);
+    return provenOutcome(draft.unsigned, decision.ran, decision.message);
   }
 
   /**
-   * Signs a call at the next seq of the queue's lane, and stores it in the journal.
+   * Submits a call with an id once, and asks for its verdict. Returns what that proves, with the
+   * endpoint's text for a failure. Returns an error if the call has no verdict because it is turned
+   * away or too old.
+   */
+  async #decide(
+    call: SignedCall,
+    network: Network,
+    deadline: Deadline,
+  ): Promise<{ ran: RanCall | undefined; message: unknown } | SmtError> {
+    const ask = (method: string) =>
+      this.#connection.call(method, { operation: call.operation }, deadline);
+    const failure = await ask("smt_submitOperation").then(
+      () => undefined,
+      (error: SmtError) => error,
+    );
+    try {
+      const { verdict, message } = await despiteRateLimit(() => ask("smt_getVerdict"), deadline);
+      return { ran: readVerdict(bytesOf(verdict), network, call), message };
+    } catch (error) {
+      if (!(error instanceof SmtError && isOfEndpoint(error))) throw error;
+      if (failure && isTurnedAway(failure)) return failure;
+      if (error.is("too_old")) return new SmtError("too_old", FORGOTTEN_CALL);
+      if (!error.is("not_yet")) throw error;
+      throw failure && !isConclusive(failure) ? failure : unsettled(error.kind, error.message);
+    }
+  }
+
+  /** Signs a call without an id at the next seq of its queue's lane, and submits it. */
+  async #makeInOrder(draft: Draft, options: WaitOptions): Promise<Outcome> {
+    const { object, payer } = draft.unsigned;
+    const name = `${object} ${bytesToHex(publicKeyOf(draft.signer))} ${payer}`;
+    const queue = this.#queues.get(name) ?? { signed: Promise.resolve() };
+    this.#queues.set(name, queue);
+    const overall = new Deadline(options, Infinity);
+    const deadlineOr = (defaultMs: number) =>
+      options.timeout === undefined ? new Deadline(options, defaultMs) : overall;
+
+    const signing = this.#signNext(draft, queue, queue.signed, deadlineOr(PATIENCE_MS), overall);
+    queue.signed = Promise.allSettled([queue.signed, signing]).then(() => {});
+    const { network, call, lane } = await signing;
+    try {
+      // An endpoint still reports the outcome of an expired call, so keep submitting the call for a
+      // while after its expiry.
+      const outcome = await this.#deliver(call, deadlineOr(CALL_LIFETIME_MS + PATIENCE_MS));
+      this.recordOrdinal(object, outcome.ordinal);
+      lane.mayBeGuest = outcome.isGuest && network.prices !== undefined;
+      return outcome;
+    } catch (error) {
+      // An error has an ordinal only if the call has run. If it has none, the call's seq might stay
+      // unused, so the next call begins a new lane, and measures the shard's time again.
+      if (!this.recordOrdinal(object, error as SmtError) && queue.lane === lane) {
+        queue.lane = undefined;
+        this.#clocks.forget(homeOf(draft.unsigned, network));
+      }
+      throw error;
+    } finally {
+      lane.inFlight--;
+      lane.freed?.();
+    }
+  }
+
+  /**
+   * Signs a call at the next seq of the queue's lane.
    *
    * `turn` resolves when the earlier calls in the queue are signed. `endpointDeadline` limits
-   * fetching the genesis and the shard's time. `overallDeadline` limits the waits for the turn, for
-   * room in the lane and for the signer. If `mayRepeat` is set and an equal call was turned away,
-   * this signs nothing and returns nothing.
+   * fetching the genesis and the shard's time. `overall` limits the waits for the turn, for room in
+   * the lane and for the signer.
    */
-  async #sign(
-    signer: Signer,
-    unsigned: Unsigned,
+  async #signNext(
+    draft: Draft,
     queue: CallQueue,
     turn: Promise<void>,
     endpointDeadline: Deadline,
-    overallDeadline: Deadline,
-    mayRepeat: boolean,
+    overall: Deadline,
   ) {
+    const { unsigned } = draft;
     const network = await this.#connection.network(endpointDeadline);
-    const object = addressBytes(unsigned.object, network.address_prefix);
-    const shard = shardOf(object, network.level);
-    const callerPays = unsigned.payer === "caller" || equalBytes(object, network.registry(shard));
-    const clock = this.#clockOf(shard, unsigned.object);
-    const aheadMs = await this.#aheadMs(clock, endpointDeadline);
-    await this.#link.until(turn, overallDeadline);
-    const lane = await this.#laneWithRoom(
-      queue,
-      aheadMs,
-      network.prices !== undefined && !callerPays,
-      overallDeadline,
-    );
-    overallDeadline.check();
-    if (mayRepeat && this.#turnedAway.find(network.network, publicKeyOf(signer), unsigned))
-      return undefined;
-    // All calls at a lane's first seq expire together. Otherwise the shard could run one of
-    // them, forget the lane when that one expires, and then run another.
-    const signedAt = lane.next ? Date.now() + aheadMs : lane.signedAt;
-    const before = { next: lane.next, signedAt: lane.signedAt };
-    lane.offered = lane.next;
-    // Encode the operation. `little(n, value)` writes a little-endian integer of n bytes.
-    const record = concatBytes(
-      little(4, network.network),
-      object,
-      publicKeyOf(signer),
-      lane.number,
-      little(8, lane.next),
-      little(8, BigInt(signedAt + CALL_LIFETIME_MS) * 1000n),
-      little(8, unsigned.fuel),
-      little(1, callerPays ? 1 : 0),
-      little(4, unsigned.method),
-      little(4, unsigned.arguments.length),
-      unsigned.arguments,
-    );
-    const call = openCall(
-      await this.#link.until(signRecord(signer, DOMAIN, record), overallDeadline),
-      network,
-    );
-    await this.#store(network, call, unsigned);
+    const shard = homeOf(unsigned, network);
+    const aheadMs = await this.#clocks.aheadMs(shard, unsigned.object, endpointDeadline);
+    await this.#link.until(turn, overall);
+    const mayBeGuest = network.prices !== undefined && !callerPays(unsigned, network);
+    const lane = await this.#laneWithRoom(queue, aheadMs, mayBeGuest, overall);
+    overall.check();
+    const signedAt = Date.now() + aheadMs;
+    const place = { lane: lane.number, seq: lane.next, expiresMs: signedAt + CALL_LIFETIME_MS };
+    const call = await this.#link.until(sign(draft, network, place), overall);
     lane.next++;
     lane.inFlight++;
     lane.signedAt = signedAt;
-    return { network, call, lane, clock, before };
-  }
-
-  /** Marks a call as being sent, and stores it in the journal. */
-  async #store(network: Network, call: OpenCall, { skipsJournal }: Unsigned): Promise<void> {
-    this.#sending.add(call.id);
-    try {
-      if (!skipsJournal) await this.#journal?.putCall(network.hash, call.id, call.operation);
-    } catch (error) {
-      this.#sending.delete(call.id);
-      throw error;
-    }
+    return { network, call, lane };
   }
 
   /**
@@ -493,7 +361,7 @@ export class Calls {
       if (queue.lane?.inFlight === 0 && now > queue.lane.signedAt + CALL_LIFETIME_MS / 2)
         queue.lane = undefined;
       const lane = (queue.lane ??= {
-        number: crypto.getRandomValues(new Uint8Array(8)),
+        number: randomBytes(8),
         next: 0,
         inFlight: 0,
         mayBeGuest,
@@ -505,304 +373,112 @@ export class Calls {
   }
 
   /**
-   * Returns how far the shard's time is ahead of this device's clock. Calls expire by the shard's
-   * time, so this corrects for a wrong local clock.
-   *
-   * A measurement is reused only for a minute, because the difference changes: a shard whose time
-   * is ahead of the real time advances it at half speed.
+   * Sends a call without an id until an endpoint reports an outcome or turns it away. Otherwise it
+   * throws `outcome_unknown`. Every error that it throws is an `SmtError`.
    */
-  async #aheadMs(clock: Clock, deadline: Deadline): Promise<number> {
-    if (clock.last && Math.abs(Date.now() - clock.last.at) <= CALL_LIFETIME_MS / 2)
-      return clock.last.aheadMs;
-    // `distrust` makes every error that the endpoint sends retryable, because none is proven.
-    const aheadMs = await this.#connection.repeat(() => clock.measure().catch(distrust), deadline);
-    if (aheadMs > AHEAD_MS_MAX) {
-      const advice = "if it is right, use another node or tell the operators";
-      throw new SmtError(
-        "wrong_clock",
-        `this device's clock is ${Math.floor(aheadMs / 3_600_000)} hours behind the shard's ` +
-          `time; ${advice}`,
-      );
-    }
-    clock.last = { aheadMs, at: Date.now() };
-    return aheadMs;
-  }
-
-  /**
-   * Returns a shard's clock, creating it on first use. `object` is any object in that shard, and
-   * serves to route the request for the time.
-   */
-  #clockOf(shard: number, object: Address): Clock {
-    const measure = async () =>
-      Number(u64Field(await this.#connection.call("smt_getTime", { object }), "time_us") / 1000n) -
-      Date.now();
-    // `shared` lets concurrent callers share one pending request.
-    const clock = this.#clocks.get(shard) ?? { measure: shared(measure) };
-    this.#clocks.set(shard, clock);
-    return clock;
-  }
-
-  /**
-   * Submits a call until it has a definite outcome, and then removes it from the journal. Without a
-   * definite outcome, it throws `outcome_unknown` and the call stays in the journal. Every error
-   * that it throws is an `SmtError`.
-   */
-  async #deliver(
-    network: Network,
-    call: OpenCall,
-    deadline: Deadline,
-    attempts: Attempts,
-    skipsJournal = false,
-  ): Promise<Outcome> {
-    this.#sending.add(call.id);
-    try {
-      const outcome = await this.#submit(call, deadline, attempts);
-      if (!skipsJournal) await this.#removeFromJournal(network, call);
-      return outcome;
-    } catch (thrown) {
-      const [last, { isInDoubt, wasInDoubt, rejection }] = [thrown as SmtError, attempts];
-      const error = rejection && (!isInDoubt || last.is("operation_expired")) ? rejection : last;
-      // The other endpoints get one chance to outweigh the silent ones.
-      const isEarly = !!attempts.silent && isRejection(last) && !last.retryable;
-      // The call is signed and might run. So replace every error that the caller would take to mean
-      // "nothing was sent", even if that error came from an endpoint.
-      if (
-        error.retryable ||
-        (wasInDoubt && !isEarly && !isConclusive(last)) ||
-        error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)
-      ) {
-        throw outcomeUnknown(call, error.is("timeout") && rejection ? rejection : error);
-      }
-      let outcome: Outcome | SmtError;
-      try {
-        outcome = await this.#confirm(call, error, attempts, deadline);
-      } catch (unknown) {
-        if (!isEarly) throw unknown;
-        attempts.silent = undefined;
-        return await this.#deliver(network, call, deadline, attempts, skipsJournal);
-      }
-      await this.#removeFromJournal(network, call);
-      if (outcome instanceof SmtError) throw outcome;
-      this.recordOrdinal(call.object, outcome.ordinal);
-      return outcome;
-    } finally {
-      this.#sending.delete(call.id);
-    }
-  }
-
-  /**
-   * Submits a failed call to the other endpoints in turn, until two agree on its outcome. Returns
-   * `failure` if one confirms the last report, or if there is no other endpoint. Throws
-   * `outcome_unknown` if no two agree. A success needs no second endpoint, unless it contradicts a
-   * conclusive error.
-   */
-  async #confirm(
-    call: OpenCall,
-    failure: SmtError,
-    { report, wasInDoubt, silent = 0 }: Attempts,
-    deadline: Deadline,
-  ): Promise<Outcome | SmtError> {
-    if (!report?.others.length) return failure;
-    const [seen, others] = [[verdict(report.error)], [...report.others]];
-    // One fault cannot silence two other endpoints, so their silence is an outage. A conclusive
-    // failure is still there after it, so keep asking until the deadline.
-    const isPatient = others.length > 1 && isConclusive(report.error);
-    let isDisputed = isConclusive(report.error);
-    let isInDoubt = (wasInDoubt && !silent) || isDisputed;
-    let isAlone = true;
-    for await (const [url, outcome] of this.#askInTurn(call, others, isPatient, deadline)) {
-      const at = seen.indexOf(verdict(outcome));
-      isAlone &&= outcome instanceof SmtError && outcome.is("timeout", "unreachable");
-      if (outcome instanceof SmtError) {
-        if (isPatient && outcome.retryable) {
-          others.push(url);
-          await sleep(CONFIRM_PAUSE_MS);
-          continue;
-        }
-        if (isDeclined(outcome)) continue;
-        if (outcome.is("timeout")) {
-          silent++;
-          continue;
-        }
-        const { kind, message, details, refused } = outcome;
-        isDisputed ||= isConclusive(outcome);
-        // A rejection shows nothing once the call is in doubt. It also needs one more
-        // confirmation for each endpoint that has received the call and stayed silent.
-        const agreeing = seen.filter((earlier) => earlier === verdict(outcome)).length;
-        if (at >= 0 && ((!isInDoubt && agreeing > silent) || isConclusive(outcome)))
-          return at ? new SmtError(kind, message, false, details, undefined, refused) : failure;
-      } else if (at >= 0 || !isDisputed) return outcome;
-      seen.push(verdict(outcome));
-      isInDoubt ||= !(outcome instanceof SmtError && isRejection(outcome));
-    }
-    throw outcomeUnknown(call, failure, isAlone);
-  }
-
-  /**
-   * Takes one URL after another from `urls`, submits the call there, and yields each outcome with
-   * its URL. If `isPatient`, a late request stays open beside the next, because all endpoints of a
-   * busy shard are late.
-   */
-  async *#askInTurn(call: OpenCall, urls: string[], isPatient: boolean, deadline: Deadline) {
-    const limit = isPatient ? deadline : new Deadline({}, CONFIRM_MS);
-    const [params, ending] = [{ operation: call.operation }, new AbortController()];
-    const ask = async (url: string, ms: number) => {
-      const share = new Deadline({ signal: ending.signal }, Math.min(ms, limit.leftMs));
-      const outcome = await deadline
-        .race(this.#link.askAside(url, "smt_submitOperation", params, share))
-        .then((reply) => readOutcome(reply, call.id))
-        .catch((error) => (error instanceof SmtError ? error : badReply("it is malformed")));
-      return [url, outcome] as const;
-    };
-    const asked = new Map<string, ReturnType<typeof ask>>();
-    try {
-      while (urls.length || asked.size) {
-        if (this.#link.isClosed || deadline.signal?.aborted || !deadline.leftMs || !limit.leftMs)
-          break;
-        const url = urls.shift();
-        const hurried = urls.length ? ASIDE_MS : CONFIRM_MS;
-        if (url) asked.set(url, ask(url, isPatient ? PATIENT_MS : hurried));
-        const turn = new Deadline({}, isPatient && urls.length ? ASIDE_MS : Infinity);
-        const ended = await turn.race(Promise.race(asked.values())).catch(() => undefined);
-        if (!ended) continue;
-        asked.delete(ended[0]);
-        yield ended;
-      }
-    } finally {
-      ending.abort();
-    }
-  }
-
-  /**
-   * Sends a call's bytes until they get an answer or a final error, or the deadline passes. Records
-   * in `attempts` whether an endpoint has rejected the call or might have accepted it.
-   */
-  #submit(
-    { id, object, operation }: OpenCall,
-    deadline: Deadline,
-    attempts: Attempts,
-  ): Promise<Outcome> {
+  async #deliver({ hash, operation }: SignedCall, deadline: Deadline): Promise<Outcome> {
     let historyRetriesLeft = this.#link.endpoints > 1 ? HISTORY_RETRIES_MAX : 0;
-    // A wait for a used-up rate must leave time to confirm the failure.
-    const reserveMs = this.#link.endpoints > 1 ? CONFIRM_MS : 0;
-    const failed = (error: SmtError, wasInDoubt: boolean) => {
-      // These errors mean that this attempt was not accepted, so it adds no doubt.
-      if (isRejection(error) || error.is("behind", "rate_limited", "unreachable"))
-        attempts.isInDoubt = wasInDoubt;
-      else if (attempts.silent !== undefined && error.is("disconnected", "no_answer"))
-        attempts.silent++;
-      else attempts.silent = undefined;
-      if (isRejection(error)) {
-        const copy = (retryable: boolean) =>
-          new SmtError(
-            error.kind,
-            error.message,
-            retryable,
-            error.details,
-            undefined,
-            error.refused,
-          );
-        // The user gets the rejection as not retryable, because the user's retry would sign a
-        // second call based only on an endpoint's claim. Resending the same bytes is safe. Do so if
-        // the others cannot end an earlier doubt, or if the rate recovers before the deadline.
-        const canConfirm = (attempts.silent ?? Infinity) < this.#link.others().length;
-        attempts.rejection = copy(false);
-        throw copy(
-          (wasInDoubt && !canConfirm) ||
-            (error.is("rate_used_up") &&
-              (Number(error.details.retry_after_ms) || 0) + reserveMs < deadline.leftMs),
-        );
-      }
+    let last: SmtError | undefined;
+    const failed = (error: SmtError) => {
+      last = error;
       // After `seq_conflict`, this call can still win its seq at other replicas. And if one replica
       // has deleted the outcome, another might still have it.
-      const shouldRetry =
-        error.is("seq_conflict", "wrong_network") ||
-        (error.is(...FORGOTTEN) && historyRetriesLeft-- > 0);
-      throw shouldRetry ? new SmtError(error.kind, error.message, true, error.details) : error;
+      const retryable = error.is("rate_used_up")
+        ? (Number(error.details.retry_after_ms) || 0) < deadline.leftMs
+        : error.retryable ||
+          error.is("seq_conflict", "wrong_network") ||
+          (error.is(...FORGOTTEN) && historyRetriesLeft-- > 0);
+      throw error.copy({ retryable: retryable && !isConclusive(error) });
     };
-    return this.#connection.repeat(async () => {
-      const wasInDoubt = (attempts.wasInDoubt = attempts.isInDoubt);
-      attempts.isInDoubt = true;
-      const reply = await new Promise((resolve, reject) =>
-        this.#link.request("smt_submitOperation", { operation }, resolve, (error) => {
-          // Note the sender at once. If the link moved on first, a liar could confirm itself.
-          if (isOfEndpoint(error)) attempts.report = { error, others: this.#link.others() };
-          reject(error);
-        }),
-      ).catch((error) => failed(error, wasInDoubt));
-      // If this reply turns out to be malformed, the call is in doubt.
-      attempts.silent = undefined;
-      const outcome = readOutcome(reply, id);
-      this.recordOrdinal(object, outcome.ordinal);
-      return outcome;
-    }, deadline);
-  }
-
-  /**
-   * Removes a finished call from the journal. Errors are ignored, so that the caller still gets the
-   * outcome. The call then stays listed as open, but resending it has no further effect.
-   */
-  async #removeFromJournal(network: Network, { id }: OpenCall): Promise<void> {
-    await this.#journal?.removeCall(network.hash, id).catch(() => {});
+    const attempt = async () => {
+      last = undefined;
+      const reply = await this.#connection
+        .call("smt_submitOperation", { operation }, deadline)
+        .catch(failed);
+      if ((reply.id ?? hash) !== hash) throw badReply("it is about another call");
+      const [answer, ordinal] = [bytesField(reply, "answer"), u64Field(reply, "ordinal")];
+      return { answer, ordinal, isGuest: reply.guest === true };
+    };
+    return this.#connection.repeat(attempt, deadline).catch((error: SmtError) => {
+      if (isConclusive(error)) throw error;
+      // These errors are not retryable, because the user's retry would sign a second call.
+      if (last && isTurnedAway(last)) throw last.copy({ retryable: false });
+      const advice = "the call is signed and may have run, or may still run";
+      throw outcomeUnknown(advice, error, { id: hash, operation }).copy({ retryable: false });
+    });
   }
 }
 
-/**
- * Returns whether the endpoint has rejected a call, because nobody pays for it or because a guest's
- * call has failed its trial run (`tried`). An error with an ordinal is no rejection, because that
- * call is in the log.
- */
-const isRejection = (error: SmtError): boolean =>
-  (error.is("no_gas", "rate_used_up") || "tried" in error.details) && !("ordinal" in error.details);
+/** Returns the index of the shard that has a call's object. */
+const homeOf = ({ object }: Unsigned, { address_prefix, level }: Network): number =>
+  shardOf(addressBytes(object, address_prefix), level);
+
+/** Returns whether the signer's gas pays for a call. */
+const callerPays = (unsigned: Unsigned, network: Network): boolean =>
+  unsigned.payer === "caller" ||
+  equalBytes(addressBytes(unsigned.object), network.registry(homeOf(unsigned, network)));
+
+/** Signs a call at a place in a lane. See "Operation" in `docs/reference/formats.md`. */
+async function sign(
+  draft: Draft,
+  network: Network,
+  { lane, seq, expiresMs }: { lane: Uint8Array; seq: number; expiresMs: number },
+): Promise<SignedCall> {
+  const { unsigned, signer } = draft;
+  const object = addressBytes(unsigned.object, network.address_prefix);
+  const [caller, expiresUs] = [publicKeyOf(signer), BigInt(expiresMs) * 1000n];
+  // `little(n, value)` writes a little-endian integer of n bytes.
+  const record = concatBytes(
+    little(4, network.network),
+    object,
+    caller,
+    lane,
+    little(8, seq),
+    little(8, expiresUs),
+    little(8, unsigned.fuel),
+    little(1, callerPays(unsigned, network) ? 1 : 0),
+    little(4, unsigned.method),
+    little(4, unsigned.arguments.length),
+    unsigned.arguments,
+  );
+  const operation = bytesToHex(await signRecord(signer, DOMAIN, record));
+  draft.isSigned = true;
+  return { object, caller, lane, expiresUs, hash: bytesToHex(digest(DOMAIN, record)), operation };
+}
 
 /**
- * Returns whether an error reports that the call has run or can never run. Any other error, such as
- * a follower's `unknown_object`, does not rule out that an earlier attempt has succeeded.
+ * Returns the outcome of a call according to a verified verdict, or throws its final error.
+ * `message` is the endpoint's text for a failure, which replicas do not sign.
  */
+function provenOutcome(unsigned: Unsigned, ran: RanCall | undefined, message: unknown): Outcome {
+  if (!ran) {
+    const text = "the call has expired without running; to call after all, make a new id";
+    throw new SmtError("expired", text).copy({ final: true });
+  }
+  const { ordinal, method, answer, failure = "" } = ran;
+  const details = { ordinal: String(ordinal) };
+  if (
+    method !== unsigned.method ||
+    !equalBytes(ran.arguments, argumentsDigest(unsigned.arguments))
+  ) {
+    const text = "this id has run another method or other arguments; each call needs its own id";
+    throw new SmtError("id_mismatch", text, false, details).copy({ final: true });
+  }
+  if (answer) return { answer, ordinal, isGuest: false };
+  const text = typeof message === "string" ? message.slice(0, TEXT_MAX) : failure;
+  const isRefusal = !FAILURES.includes(failure);
+  throw new SmtError(failure, text, false, details, undefined, isRefusal).copy({ final: true });
+}
+
+/**
+ * Returns whether the endpoint has turned a call away. `tried` marks a guest's call that has failed
+ * its trial run. An error with an ordinal belongs to a call that is in the log.
+ */
+const isTurnedAway = (error: SmtError): boolean =>
+  !("ordinal" in error.details) &&
+  (error.is(...TURNED_AWAY) ||
+    ("tried" in error.details && (error.refused || error.is(...FAILURES))));
+
+/** Returns whether an error reports that the call has run or can never run. */
 const isConclusive = (error: SmtError): boolean =>
   "ordinal" in error.details || error.is("operation_expired", "seq_used");
-
-/**
- * Returns whether an endpoint has neither taken nor judged a call. A full mempool (`held`) does not
- * show that, because it may have evicted the call after passing it on.
- */
-const isDeclined = (error: SmtError): boolean =>
-  error.is("behind", "overloaded", "rate_limited", "unreachable") && !("held" in error.details);
-
-/** Returns the parts of an outcome on which two endpoints must agree. */
-const verdict = (of: Outcome | SmtError): string =>
-  of instanceof SmtError
-    ? JSON.stringify([of.kind, of.refused, of.details.ordinal, isRejection(of) || !of.retryable])
-    : `${of.ordinal} ${bytesToHex(of.answer)}`;
-
-function readOutcome(reply: any, id: string): Outcome {
-  if ((reply.id ?? id) !== id) throw badReply("it is about another call");
-  return {
-    answer: bytesField(reply, "answer"),
-    ordinal: u64Field(reply, "ordinal"),
-    isGuest: reply.guest === true,
-  };
-}
-
-const outcomeUnknown = ({ id, operation }: OpenCall, cause: SmtError, isAlone = false): SmtError =>
-  new SmtError(
-    "outcome_unknown",
-    isAlone
-      ? "one endpoint has refused the call, but no other could be reached to confirm it, " +
-          `so it may have run or may still run: ${cause.message}`
-      : `the call is signed and may have run, or may still run: ${cause.message}`,
-    false,
-    { id, operation, cause: cause.kind },
-  );
-
-/** Parses a signed operation. See "Operation" in `docs/reference/formats.md` for the layout. */
-function openCall(signed: Uint8Array, { address_prefix }: Network): OpenCall {
-  return {
-    id: bytesToHex(digest(DOMAIN, signed.subarray(0, -64))),
-    object: addressText(signed.subarray(4, 36), address_prefix),
-    caller: addressOf(signed.subarray(36, 68), address_prefix),
-    method: new DataView(signed.buffer, signed.byteOffset).getUint32(101, true),
-    arguments: signed.slice(109, -64),
-    operation: bytesToHex(signed),
-  };
-}

@@ -2,16 +2,16 @@
 // verification of receipts and proofs builds on this. `docs/reference/formats.md` specifies the
 // bytes and the checks.
 //
-// A replica signs a header twice: with ed25519, and with a second key for the circuits. Only the
-// ed25519 signatures are checked here, because a quorum of them already shows that the committee
-// has agreed.
+// A replica signs a header twice: with ed25519, and with BabyJubJub for the circuits. Either quorum
+// shows that the committee has agreed. We check both, as the node does, so that an endpoint cannot
+// hand out a receipt that we accept and others refuse.
 import { ed25519 } from "@noble/curves/ed25519.js";
-import { bytesToNumberBE, equalBytes } from "@noble/curves/utils.js";
-import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
-import { element } from "./element.js";
+import { bytesToNumberBE, bytesToNumberLE, equalBytes } from "@noble/curves/utils.js";
+import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { element, halves, isJubSigned, poseidon, poseidonMany } from "./element.js";
 import { digest, little } from "./key.js";
 import { memoized } from "./memo.js";
-import { need, type Reader } from "./reader.js";
+import { need, Reader } from "./reader.js";
 
 export const REPLICAS_MAX = 27;
 export const HAND_OVERS_MAX = 256;
@@ -20,6 +20,10 @@ export const HAND_OVERS_MAX = 256;
  * followed by their proofs of possession.
  */
 export const RECORD_BYTES = 192;
+/** The maximum number of levels in the hierarchy of triangles. */
+export const LEVEL_MAX = 9;
+/** How many verified headers a committee remembers. */
+const CERTIFIED_MAX = 64;
 
 /** Returns the index of an address's shard, in a network of `3 ** level` shards. */
 export const shardOf = (address: Uint8Array, level: number): number =>
@@ -54,12 +58,19 @@ export interface Header {
   committee: bigint;
   /** The `Committee.element` of the committee that signs the next header. */
   next: bigint;
+  /** For each level, the encoded totals that the shard has exchanged with its two siblings. */
+  levels: Uint8Array[];
 }
 
 /** A replica's ed25519 signature. */
 export interface Signed {
   replica: number;
   signature: Uint8Array;
+}
+
+/** A replica's two signatures of a header. */
+export interface HeaderSigned extends Signed {
+  jub: Uint8Array;
 }
 
 /**
@@ -69,7 +80,7 @@ export interface Signed {
 export interface HandOver {
   bytes: Uint8Array;
   header: Header;
-  signatures: Signed[];
+  signatures: HeaderSigned[];
   members: Uint8Array[];
 }
 
@@ -94,9 +105,9 @@ export function readHeader(reader: Reader): Header {
     reader.take(32).every((byte) => byte === 0) && reader.number(4) === level,
     "a header is malformed",
   );
-  // Skip that list, which has the money exchanged at each level, and the digest of the epoch's
-  // changes to channels.
-  reader.take(80 * level + 32);
+  const levels = Array.from({ length: level }, () => reader.take(80));
+  // Skip the digest of the epoch's changes to channels.
+  reader.take(32);
   return {
     digest: digest("smt 2026-11-20 snapshot header", reader.since(start)),
     home,
@@ -106,14 +117,35 @@ export function readHeader(reader: Reader): Header {
     supply,
     committee,
     next,
+    levels,
   };
 }
 
-/** Parses the signatures that follow a header, keeping each replica's ed25519 signature. */
-export const readSignatures = (reader: Reader): Signed[] =>
+/** Returns a header's Poseidon digest, which the replicas sign with BabyJubJub. */
+function poseidonDigest(header: Header): bigint {
+  const { digest, epoch, timeUs, supply, committee, next, levels } = header;
+  const home = new Reader(header.home);
+  const [network, level, shard] = [4, 1, 4].map((bytes) => BigInt(home.number(bytes)));
+  // Each of a level's two entries has the totals sent and received, and an epoch that is left out.
+  // The deepest level comes first, and zeros stand for the levels that the network lacks.
+  const flows = Array.from({ length: LEVEL_MAX }, (_, at) => levels.at(-1 - at)).flatMap((pair) =>
+    [0, 16, 40, 56].map((at) => (pair ? bytesToNumberLE(pair.subarray(at, at + 16)) : 0n)),
+  );
+  return poseidon([
+    bytesToNumberBE(utf8ToBytes("smt header")),
+    (network! << 40n) | (level! << 32n) | shard!,
+    ...[epoch, timeUs, supply, committee, next],
+    ...halves(digest),
+    poseidonMany(flows),
+  ]);
+}
+
+/** Parses the signatures that follow a header. */
+export const readSignatures = (reader: Reader): HeaderSigned[] =>
   reader.list(REPLICAS_MAX, () => ({
     replica: reader.number(1),
-    signature: reader.take(128).subarray(0, 64),
+    signature: reader.take(64),
+    jub: reader.take(64),
   }));
 
 /** Parses a hand-over without verifying it. */
@@ -129,6 +161,8 @@ export function readHandOver(reader: Reader): HandOver {
 export class Committee {
   readonly digest: Uint8Array;
   #element?: bigint;
+  /** Verified headers with their signatures, because many receipts and proofs share a header. */
+  readonly #certified = new Set<string>();
 
   constructor(
     /** The encoded network number, level and shard index, which identify the shard. */
@@ -174,6 +208,22 @@ export class Committee {
     });
   }
 
+  /** Throws unless exactly a quorum has signed the header with both of their keys. */
+  checkHeader(header: Header, signatures: HeaderSigned[]): void {
+    need(header.epoch > 0n, "no committee signs the header of the genesis");
+    this.checkQuorum(signatures, () => header.digest);
+    const parts = signatures.flatMap(({ signature, jub }) => [signature, jub]);
+    const name = bytesToHex(concatBytes(header.digest, ...parts));
+    if (this.#certified.has(name)) return;
+    const message = poseidonDigest(header);
+    for (const { replica, jub } of signatures) {
+      const key = this.members[replica]!.subarray(32, 64);
+      need(isJubSigned(jub, message, key), `replica ${replica} has not signed for the circuits`);
+    }
+    if (this.#certified.size >= CERTIFIED_MAX) this.#certified.clear();
+    this.#certified.add(name);
+  }
+
   /** Returns whether a header names this committee as its signer. Checks no signatures. */
   owns({ home, epoch, committee }: Header): boolean {
     return equalBytes(home, this.home) && epoch >= this.since && committee === this.element;
@@ -182,8 +232,8 @@ export class Committee {
   /** Verifies a hand-over that closes this committee, and returns the next committee. */
   successor(handOver: HandOver): Committee {
     const { header, signatures, members } = handOver;
-    need(this.owns(header) && header.epoch > 0n, "a hand-over closes another committee");
-    this.checkQuorum(signatures, () => header.digest);
+    need(this.owns(header), "a hand-over closes another committee");
+    this.checkHeader(header, signatures);
     const size = this.members.length;
     need(members.length === size, "a hand-over changes the number of seats");
     const replaced = members.flatMap((record, seat) =>
@@ -253,7 +303,7 @@ export class Succession {
    * Throws unless a quorum of its epoch's committee has signed the header. The keys of a closed
    * committee might have leaked, so only the header in its hand-over is accepted from it.
    */
-  certify(header: Header, signatures: Signed[]): void {
+  certify(header: Header, signatures: HeaderSigned[]): void {
     const committee = this.at(header.epoch);
     const closing = this.#committees[this.#committees.indexOf(committee) + 1]?.appointment?.header;
     need(
@@ -261,6 +311,6 @@ export class Succession {
       "it is signed by a committee that has closed since",
     );
     need(committee.owns(header), "it is of another committee");
-    committee.checkQuorum(signatures, () => header.digest);
+    committee.checkHeader(header, signatures);
   }
 }

@@ -5,8 +5,9 @@
 // attaches logins to requests, `Subscriptions` keeps subscriptions alive, and `Calls` signs and
 // submits operations.
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { type CallJournal, Calls, type FinishedCall, type OpenCall } from "./calls.js";
+import { Calls } from "./calls.js";
 import { type Plain } from "./cbor.js";
+import { Clocks } from "./clock.js";
 import { distrust } from "./distrust.js";
 import { GenesisDownload } from "./download.js";
 import { badReply, notify, SmtError } from "./error.js";
@@ -19,7 +20,6 @@ import {
   type IncomingOptions,
   type IncomingPayment,
 } from "./history.js";
-import { Journal } from "./journal.js";
 import { addressBytes, hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
 import { type LoginOptions, Logins } from "./login.js";
@@ -45,12 +45,6 @@ export interface ConnectionOptions {
   genesisFile?: Uint8Array | undefined;
   /** An already verified network, to use instead of `genesis` and `genesisFile`. @internal */
   network?: Network | undefined;
-  /**
-   * Stores each call before it is sent, so that `finishCalls` can learn its outcome after a
-   * restart. If this is an instance of `Journal`, it also stores the calls that carry money, and
-   * the payments of wallets that have no journal of their own.
-   */
-  journal?: CallJournal | undefined;
   /** Called whenever the connection is established or lost. */
   status?: ((connected: boolean) => void) | undefined;
   /**
@@ -97,6 +91,7 @@ export class Connection {
   readonly #link: Link;
   readonly #logins: Logins;
   readonly #subscriptions: Subscriptions;
+  readonly #clocks = new Clocks(this);
   readonly #calls: Calls;
   /** The download of the genesis file from each endpoint, by the endpoint's index. */
   readonly #downloads: GenesisDownload[] = [];
@@ -149,7 +144,7 @@ export class Connection {
     });
     this.#logins = new Logins(this, this.#link);
     this.#subscriptions = new Subscriptions(this.#link, this.#logins);
-    this.#calls = new Calls(this, this.#link, options.journal);
+    this.#calls = new Calls(this, this.#link, this.#clocks);
   }
 
   /** The number of endpoints. */
@@ -167,7 +162,7 @@ export class Connection {
     options: WaitOptions & LoginOptions = {},
   ): Promise<T> {
     // `check` and `race` fail once the user's timeout, if any, has passed or the user has
-    // cancelled.
+    // aborted.
     const deadline = new Deadline(options, Infinity);
     deadline.check();
     // `request` sends the call, and logs in if the endpoint requires it. It returns `withdraw`,
@@ -212,10 +207,18 @@ export class Connection {
 
   /**
    * Waits for work other than a request, such as signing. Fails early if the deadline passes, the
-   * caller cancels or the connection is closed. @internal
+   * caller aborts or the connection is closed. @internal
    */
   until<T>(work: T | Promise<T>, deadline: Deadline): Promise<T> {
     return this.#link.until(work, deadline);
+  }
+
+  /**
+   * Moves to the next endpoint after an error that we pass on without proof, so that the user's
+   * repeat gets a second opinion. @internal
+   */
+  leave(cause: SmtError): void {
+    this.#link.leave(cause);
   }
 
   /** Returns what the current endpoint reports about itself and its network. */
@@ -275,6 +278,15 @@ export class Connection {
   });
 
   /**
+   * Makes a request id for a payment from this account, or for a call of this object. Unlike the
+   * function `newId`, it also works if this device's clock is behind: it then takes the time from a
+   * header that the address's shard has certified. That costs one request a minute.
+   */
+  async newId(address: Address, options?: WaitOptions): Promise<string> {
+    return this.#clocks.newId(address, new Deadline(options));
+  }
+
+  /**
    * Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves.
    * Fails with `bad_receipt`.
    */
@@ -292,8 +304,8 @@ export class Connection {
 
   /**
    * Yields the payments to an account, oldest first, and then waits for new payments. Each receipt
-   * is verified. Payments made by objects are included, but objects' replies and collected fees are
-   * not.
+   * is verified. Payments made by objects are included, but objects' replies, collected fees and
+   * cancellations are not.
    *
    * After a failure it retries, and skips nothing. However, a lying endpoint can withhold a payment
    * or deliver it twice, so remember the ids that you have handled.
@@ -391,32 +403,6 @@ export class Connection {
   /** Gives gas to an object. The gas comes from the signer's balance in the object's shard. */
   giveGas(object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void> {
     return giveGas(this, object, gas, signer, options);
-  }
-
-  /**
-   * Returns the *open* calls, oldest first: the calls in the journal whose outcome no caller has
-   * received. Calls that this connection is currently sending are left out.
-   */
-  openCalls(options?: WaitOptions): Promise<OpenCall[]> {
-    return this.#calls.open(options);
-  }
-
-  /**
-   * Resends the open calls as the same bytes, and returns their outcomes. A call that has run does
-   * not run again. A call that gets no answer within the timeout (150 seconds by default) has the
-   * error `outcome_unknown`, and stays open.
-   */
-  finishCalls(options?: WaitOptions): Promise<FinishedCall[]> {
-    return this.#calls.finish(options);
-  }
-
-  /**
-   * Returns the journal for calls that carry money, which are payments. A custom `CallJournal`
-   * cannot store payments, so the default journal is used unless the option is a `Journal`.
-   * @internal
-   */
-  paymentJournal(): Journal {
-    return this.#options.journal instanceof Journal ? this.#options.journal : Journal.durable();
   }
 
   /** @internal */

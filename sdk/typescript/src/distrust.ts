@@ -9,11 +9,12 @@ export interface Endpoints {
   call(method: string, params: object, options: WaitOptions): Promise<any>;
   repeat<T>(attempt: () => Promise<T>, options: WaitOptions): Promise<T>;
   until<T>(work: Promise<T>, deadline: Deadline): Promise<T>;
+  leave(cause: SmtError): void;
   network(options?: WaitOptions): Promise<Network>;
 }
 
 /** The kinds of this client's own errors for which trying another endpoint does not help. */
-const FINAL = ["closed", "cancelled", "store", "wrong_network"];
+const LASTING = ["closed", "aborted", "wrong_network"];
 
 /** Returns whether `error` is an `SmtError` of one of these kinds, and not a program's refusal. */
 export const isKind = (error: unknown, ...kinds: string[]): error is SmtError =>
@@ -26,16 +27,21 @@ export const isKind = (error: unknown, ...kinds: string[]): error is SmtError =>
  *   endpoint might be honest, so it gets a grace period before the connection moves on.
  * - A failed check, such as a false proof, becomes `bad_reply`. The connection then moves to the
  *   next endpoint immediately.
- * - This client's own errors stay unchanged if they are retryable or listed in `FINAL`.
+ * - This client's own errors stay unchanged if they are retryable or listed in `LASTING`.
  */
 export function distrust(error: unknown): never {
   if (!(error instanceof SmtError)) throw error;
   if (isOfEndpoint(error))
-    throw new SmtError(
-      "unproven",
-      `the endpoint says ${error.kind}: ${error.message}`,
-      true,
-      error.details,
-    );
-  throw error.retryable || error.is(...FINAL) ? error : badReply(error.message);
+    throw new SmtError("unproven", `the endpoint says ${error.kind}: ${error.message}`, true, {
+      ...error.details,
+      cause: error.kind,
+    });
+  throw error.retryable || error.is(...LASTING) ? error : badReply(error.message);
 }
+
+/**
+ * Creates the error for an answer that an honest endpoint gives for a short while. The connection
+ * leaves the endpoint only if that goes on. `cause` is the endpoint's word.
+ */
+export const unsettled = (cause: string, message: string): SmtError =>
+  new SmtError("unsettled", message, true, { cause });

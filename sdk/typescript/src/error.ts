@@ -2,7 +2,7 @@
 // from those of the user's own code.
 
 /** The length to which each string in an endpoint's error is truncated. */
-const TEXT_MAX = 2_000;
+export const TEXT_MAX = 2_000;
 const DETAILS_MAX = 16;
 
 /** The errors that were parsed from an endpoint's reply, other than programs' refusals. */
@@ -11,18 +11,28 @@ const endpointErrors = new WeakSet<SmtError>();
 /** An error of this library. Branch on `kind` in code, and show `message` to people. */
 export class SmtError extends Error {
   override readonly name = "SmtError";
+  /**
+   * Whether it is proven that the payment or call can never happen, or was refused for good. Any
+   * other error settles nothing, so keep the request id. No endpoint's word makes an error final.
+   */
+  readonly final: boolean = false;
+  /**
+   * Values for programs. The error of a payment or call has its `request_id`, and `signed`, which
+   * tells whether this invocation has signed an attempt.
+   */
+  readonly details: Readonly<Record<string, string>> & { readonly signed?: boolean };
 
   constructor(
     /**
      * The error code. If `refused` is true, the program has chosen it. Otherwise it comes from the
-     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `cancelled`,
+     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `aborted`,
      * `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
      */
     readonly kind: string,
     message: string,
     /** Whether the same call can succeed later. */
     readonly retryable = false,
-    readonly details: Readonly<Record<string, string>> = {},
+    details: Readonly<Record<string, string | boolean>> = {},
     /** If the error is about a payment, the stage that it has reached, such as `final`. */
     readonly stage?: string,
     /**
@@ -32,6 +42,7 @@ export class SmtError extends Error {
     readonly refused = false,
   ) {
     super(message);
+    this.details = details as SmtError["details"];
   }
 
   /**
@@ -40,6 +51,13 @@ export class SmtError extends Error {
    */
   is(...kinds: string[]): boolean {
     return !this.refused && kinds.includes(this.kind);
+  }
+
+  /** Returns this error with some fields changed. @internal */
+  copy(changes: Partial<Pick<SmtError, "retryable" | "details" | "final">>): SmtError {
+    const { kind, message, retryable, details, stage, refused, final } = this;
+    const copy = new SmtError(kind, message, retryable, details, stage, refused);
+    return Object.assign(copy, { final }, changes);
   }
 
   /**
@@ -91,6 +109,16 @@ export const isOfEndpoint = (error: SmtError): boolean =>
  */
 export const badReply = (why: string): SmtError =>
   new SmtError("bad_reply", `the endpoint's reply is invalid: ${why}`, true);
+
+/**
+ * Creates the error of a payment or call that has no outcome because of `cause`. Its
+ * `details.cause` is the kind of the last error that an endpoint has sent, if there was one.
+ */
+export const outcomeUnknown = (advice: string, cause: SmtError, details = {}): SmtError =>
+  new SmtError("outcome_unknown", `${advice}: ${cause.message}`, true, {
+    ...details,
+    cause: cause.details.cause ?? cause.kind,
+  });
 
 /**
  * Wraps a signer's exception in an error that is not retryable. The retry loop would otherwise

@@ -60,7 +60,7 @@ export function readHistoryReceipt(
     amount,
     seq,
     memo = new Uint8Array(),
-    ...outcome
+    ...rest
   } = (tag === SIGNED ? readSigned : readCredit)(reader, slot.valueOf);
   reader.end();
 
@@ -83,7 +83,7 @@ export function readHistoryReceipt(
     "its committee had closed before",
   );
   if (refuseClosed) succession.certify(header, signatures);
-  else committee.checkQuorum(signatures, () => header.digest);
+  else committee.checkHeader(header, signatures);
   // The committee's last epoch, if a hand-over that closes it is known.
   const until = succession.handOvers[chain.length - 1]?.header.epoch;
 
@@ -99,7 +99,7 @@ export function readHistoryReceipt(
     receipt: bytesToHex(receipt),
     signers: signatures.map(({ replica }) => replica),
     served: { since: committee.since, ...(until !== undefined && { until }) },
-    ...outcome,
+    ...rest,
   };
 }
 
@@ -120,7 +120,7 @@ export function splitHistoryReceipt(receipt: Uint8Array) {
 
 /** The fields of a record whose leaf in the transaction trie has been verified. */
 type Recorded = Record<"id" | "payer" | "payee", Uint8Array> &
-  Pick<FinalPayment, "amount" | "seq"> &
+  Pick<FinalPayment, "amount" | "seq" | "requestId"> &
   ReturnType<typeof readContent>;
 /** Verifies the receipt's path for a key of the transaction trie, and returns the key's value. */
 type LeafLookup = (key: Uint8Array) => Uint8Array | undefined;
@@ -147,7 +147,7 @@ function readCredit(reader: Reader, valueOf: LeafLookup): Recorded {
  * leaf for the payment's slot must hold a zero byte, followed by the payment's id.
  */
 function readSigned(reader: Reader, valueOf: LeafLookup): Recorded {
-  const { id, payerKey, signature, payee, amount, seq, memo } = readPayment(reader);
+  const { id, payerKey, signature, payee, amount, seq, memo, requestId } = readPayment(reader);
   const payer = accountOf(payerKey);
   const value = valueOf(slotKey(payer, seq));
   need(
@@ -155,7 +155,7 @@ function readSigned(reader: Reader, valueOf: LeafLookup): Recorded {
     "the history does not have the payment",
   );
   need(isSigned(signature, id, payerKey), "the payer has not signed");
-  return { id, payer, payee, amount, seq, memo };
+  return { id, payer, payee, amount, seq, memo, ...(requestId && { requestId }) };
 }
 
 /** Parses what a credit carries besides money: a memo, or an object's answer or refusal. */

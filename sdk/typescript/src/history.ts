@@ -191,8 +191,10 @@ export async function* incoming(
         page = { entries, next: reply.next };
       }
       const { entries, next } = page;
+      // Cancellations and revocations are listed as payments from the account itself.
       const at = entries.findIndex(
-        ({ direction, returned, collected }) => direction === "in" && !returned && !collected,
+        ({ direction, returned, collected, counterparty }) =>
+          direction === "in" && !returned && !collected && counterparty !== payee,
       );
       if (at < 0) {
         [after, page] = [next, undefined];
@@ -205,7 +207,7 @@ export async function* incoming(
       need(paid.id === id && paid.payee === payee, "the receipt is of another payment");
       need(
         !paid.answer && !paid.refusal && paid.payer !== payee,
-        "the receipt is of a reply or of fees",
+        "the receipt is of a reply, of fees or of a cancellation",
       );
       [after, page, uncertified] = [cursor, { entries: entries.slice(at + 1), next }, 0];
       return { ...paid, cursor };

@@ -2,7 +2,6 @@
 // payments and `SharedObject` for calls. The React hooks are in `react.ts`.
 
 export { BrowserKey } from "./browser-key.js";
-export { type CallJournal, type FinishedCall, type OpenCall } from "./calls.js";
 export { decode, encode, type Plain } from "./cbor.js";
 export { Connection, type ConnectionOptions, type NodeInfo } from "./connection.js";
 export { SmtError } from "./error.js";
@@ -11,6 +10,7 @@ export { type Cost, type Gas, type Simulation } from "./gas.js";
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer } from "./key.js";
 export {
   type Answer,
+  type CallOptions,
   type ClientOptions,
   type ObjectEvent,
   type ObjectProof,
@@ -31,17 +31,17 @@ export { type PagesOptions } from "./pager.js";
 export { type JoinOptions, Presence, type PresenceSession } from "./presence.js";
 
 export { type HistoryEntry, type IncomingOptions, type IncomingPayment } from "./history.js";
-export { Journal } from "./journal.js";
 export { type Currency, type Network, type Prices, verifyGenesis } from "./network.js";
+export { type RequestState } from "./payment.js";
 export { type FinalPayment, type Refusal } from "./receipt.js";
+export { newId } from "./request.js";
 export {
   type BuyOptions,
-  type FinishedPayment,
-  type OpenPayment,
   type Payment,
   type PayOptions,
+  type Payout,
+  type PayoutResult,
+  type Settlement,
   type Stage,
   Wallet,
-  type WalletOptions,
 } from "./wallet.js";
-export { type PayManyOptions, type Payout, type PayoutResult } from "./wallet.js";

@@ -28,7 +28,7 @@ export interface Signer {
   readonly publicKey: Uint8Array;
   /**
    * Returns the ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The
-   * library verifies the signature before it stores or sends anything.
+   * library verifies the signature before it sends anything.
    *
    * The id is the hash of `signed.record` in `signed.domain` (see `docs/reference/formats.md`), so
    * a signer can check what it signs.

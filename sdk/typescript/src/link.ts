@@ -22,8 +22,6 @@ import { LATE_MS, Switches, TICK_MS, Watchdog } from "./watchdog.js";
 export interface LinkListener {
   opened(): void;
   lost(): void;
-  /** Called when any socket is given up, even one that has never opened. */
-  dropped?(): void;
   hasSubscriptions(): boolean;
   /** Receives the `params` of an `smt_subscription` notification. */
   notified(params: any): void;
@@ -158,42 +156,6 @@ export class Link {
     return () => void (request.isSent || this.#take(id));
   }
 
-  /** Returns the other URLs in the order of failover, so the one just left comes last. */
-  others(): string[] {
-    const urls = [...new Set(this.#urls)];
-    const at = urls.indexOf(this.#url);
-    return [...urls.slice(at + 1), ...urls.slice(0, at)];
-  }
-
-  /**
-   * Sends one request to `url` on a socket of its own, so that watches are not disturbed. Fails
-   * with `unreachable` if that socket does not open by the deadline, and with `timeout` if only the
-   * reply is missing by then.
-   */
-  askAside(url: string, method: string, params: object, deadline: Deadline): Promise<any> {
-    let aside: Link;
-    let isSent = false;
-    const unsent = new SmtError("unreachable", "the endpoint does not serve", true);
-    const reply = new Promise((done, failed) => {
-      const ignore = () => {};
-      const dropped = () => isSent || failed(unsent);
-      const listener = {
-        opened: () => (isSent = true),
-        dropped,
-        lost: ignore,
-        hasSubscriptions: () => false,
-        notified: ignore,
-        patched: ignore,
-        wrongNetwork: ignore,
-      };
-      aside = new Link([url], this.#Socket, this.genesis, listener);
-      aside.request(method, params, done, failed);
-    });
-    return this.until(reply, deadline)
-      .catch((error) => Promise.reject(isSent ? error : unsent))
-      .finally(() => aside.close());
-  }
-
   /** Waits for `work`, but fails early if the deadline passes or the link is closed. */
   until<T>(work: T | Promise<T>, deadline: Deadline): Promise<T> {
     let end: (error: SmtError) => void;
@@ -299,7 +261,6 @@ export class Link {
   /** Moves to the next endpoint, and connects to it after an exponential backoff with jitter. */
   #openNext(): void {
     this.generation++;
-    this.#listener.dropped?.();
     // A round of all endpoints takes no longer than the pause at a single one.
     const pause = Math.min(20 * 2 ** this.#failures++, PAUSE_MS_MAX / this.endpoints);
     this.#schedule(pause * (0.5 + Math.random()), () => this.#open());

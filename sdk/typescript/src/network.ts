@@ -3,7 +3,14 @@
 // committees, from which all receipts and proofs are verified.
 import { bytesToNumberBE, numberToBytesBE } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
-import { Committee, RECORD_BYTES, REPLICAS_MAX, shardOf, Succession } from "./committee.js";
+import {
+  Committee,
+  LEVEL_MAX,
+  RECORD_BYTES,
+  REPLICAS_MAX,
+  shardOf,
+  Succession,
+} from "./committee.js";
 import { halves, poseidon } from "./element.js";
 import { SmtError } from "./error.js";
 import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
@@ -41,7 +48,6 @@ function readCurrency(reader: Reader): Currency {
 /** Network numbers from this value up are reserved for development networks. */
 const DEVELOPMENT_NUMBER_MIN = 2 ** 31;
 const VERIFYING_KEY_BYTES = 296;
-const LEVEL_MAX = 9;
 const ANCESTORS_MAX = 1024;
 const ACCOUNTS_MAX = 2 ** 22;
 /**
@@ -86,8 +92,6 @@ export class Network {
    * Development networks have built-in keys instead.
    */
   readonly verifyingKey?: { bytes: Uint8Array; hash: Uint8Array };
-  /** The genesis hashes, in hex, of the stopped networks from whose state this one restarted. */
-  readonly ancestors: string[] = [];
   /** For each shard, the public keys of each replica in its first committee. */
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
@@ -159,10 +163,8 @@ export class Network {
     const fourth = third === 3 ? nextTag() : third;
     need(fourth === undefined || fourth === 4, "it has more than it should");
     if (fourth === 4) {
-      // Each ancestor is a network's number, which is skipped, and its genesis hash.
-      this.ancestors = reader.list(ANCESTORS_MAX, () =>
-        bytesToHex(reader.take(4 + 32).subarray(4)),
-      );
+      // Skip the number and the genesis hash of each network from which this one has restarted.
+      reader.list(ANCESTORS_MAX, () => reader.take(4 + 32));
       // Each shard's start state has the root of its accounts, the sum of their balances, the root
       // of its objects, and its log's position. Only the sum is needed, for the total supply.
       for (const start of reader.list(shards, () => new Reader(reader.take(80).subarray(32))))
@@ -195,7 +197,8 @@ export class Network {
    * It also accepts the history receipt of a payment or reply that an object has sent. For a reply,
    * the result has `answer` or `refusal`.
    *
-   * A call takes about 10 ms. Hand-overs add about 100 ms once, plus 20 ms for each new hand-over.
+   * A call takes about 10 ms. Each new header, in a history receipt or a hand-over, adds about 50
+   * ms, and the first adds half a second.
    */
   verifyReceipt(receipt: Uint8Array | string): FinalPayment {
     return verifying("bad_receipt", "the receipt proves nothing", () => {

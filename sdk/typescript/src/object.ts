@@ -58,20 +58,22 @@ export interface Answer<T> extends Promise<T>, Stream<T> {
   boundsOf(call: Promise<unknown>): Promise<Bounds>;
 }
 
+/** The options of a mutator. */
+export interface CallOptions extends WaitOptions {
+  /**
+   * A request id from `Connection.newId`. However often you repeat the call with this id, it runs
+   * at most once, within five minutes of the id's time. Its outcome is verified.
+   */
+  id?: string | undefined;
+}
+
 /**
- * The options of a method that accepts money. If the call carries money, `timeout` is 30 seconds by
- * default.
+ * The options of a method that accepts money. If the call carries money, it is a payment, and `id`
+ * is the payment's request id, which does not expire.
  */
-export interface PayingOptions extends WaitOptions {
+export interface PayingOptions extends CallOptions {
   /** The money that the call carries. Without it, or with 0, the call is an ordinary one. */
   pay?: bigint | undefined;
-  /**
-   * As in `Wallet.pay`. Only a call with money supports an idempotency key, so a call that has a
-   * key but no money fails with `amount_zero`.
-   */
-  idempotencyKey?: string | undefined;
-  /** As in `Wallet.pay`. */
-  idempotencyPeriod?: number | undefined;
 }
 
 /** The options of an object's client. */
@@ -171,11 +173,16 @@ export class SharedObject {
 
   /**
    * Calls a mutator. The call takes effect at most once, however often connections and nodes fail
-   * meanwhile. By default it waits 30 seconds for an endpoint, and 150 seconds for the outcome.
+   * meanwhile.
    *
-   * Its errors include:
+   * With the option `id`, the answer is verified, and so are the errors that are `final`: a refusal
+   * or failure of the program, `expired`, and `id_mismatch`. After any other error, repeat the call
+   * with the same id. Calls with ids can overtake other calls, and wait 30 seconds by default.
    *
-   * - `timeout`, `unreachable`, `cancelled` and `closed`: nothing was sent.
+   * Without an id, the outcome is the endpoint's word, and repeating the call makes a new one. By
+   * default it waits 30 seconds for an endpoint, and 150 seconds for the outcome. Errors include:
+   *
+   * - `timeout`, `unreachable`, `aborted` and `closed`: nothing was sent.
    * - `outcome_unknown`, which replaces those four errors once the call is signed.
    * - `operation_expired`: the call could not run within two minutes, and has had no effect.
    * - `no_gas`: nobody pays for the call.
@@ -186,10 +193,11 @@ export class SharedObject {
     form: Form<A>,
     values: A,
     returns: Form<T>,
-    options?: WaitOptions,
+    options?: CallOptions,
   ): Promise<T> {
     const make = async () => {
-      const call = { ...this.#encode(method, form, values), payer: partsOf(this).payer };
+      const { payer } = partsOf(this);
+      const call = { ...this.#encode(method, form, values), payer, id: options?.id };
       const { answer, ordinal } = await this.#connection
         .calls()
         .make(signerOf(partsOf(this)), call, options);
@@ -204,8 +212,7 @@ export class SharedObject {
    * Calls a mutator that accepts money. Without money this is the same as `change`.
    *
    * With money, the call is a payment from the signer. So it follows the rules of `Wallet.pay`, and
-   * the object's answer or refusal is verified. The payment is stored in the connection's
-   * `Journal`, or else in the default journal.
+   * the object's answer or refusal is verified.
    */
   changePaying<A extends unknown[], T>(
     method: number,
@@ -214,9 +221,8 @@ export class SharedObject {
     returns: Form<T>,
     options: PayingOptions = {},
   ): Promise<T> {
-    const { pay = 0n, idempotencyKey, idempotencyPeriod, timeout, signal } = options;
-    if (pay === 0n && idempotencyKey === undefined)
-      return this.change(method, form, values, returns, options);
+    const { pay = 0n, id, timeout, signal } = options;
+    if (pay === 0n) return this.change(method, form, values, returns, options);
     const make = async () => {
       const args = this.#encode(method, form, values).arguments;
       if (args.length > SENT_BYTES_MAX) {
@@ -226,19 +232,10 @@ export class SharedObject {
             `a call with money has at most ${SENT_BYTES_MAX}`,
         );
       }
-      const wallet = new Wallet(
-        this.#connection,
-        signerOf(partsOf(this)),
-        this.#connection.paymentJournal(),
-      );
-      const { id, answer } = await wallet.pay(this.#address, pay, {
-        memo: callMemo(method, args),
-        idempotencyKey,
-        idempotencyPeriod,
-        timeout,
-        signal,
-      });
-      return this.#decode(returns, answer!, { id });
+      const wallet = new Wallet(this.#connection, signerOf(partsOf(this)));
+      const memo = callMemo(method, args);
+      const paid = await wallet.pay(this.#address, pay, { memo, id, timeout, signal });
+      return this.#decode(returns, paid.answer!, { id: paid.id });
     };
     return make();
   }

@@ -55,21 +55,14 @@ export function verifyReply(
 
 /**
  * Returns the payment with the answer from the object's reply. If the object has refused the
- * payment, returns an error with `refused` set instead.
+ * payment, returns a final error with `refused` set instead.
  */
-export function withReply<T extends FinalPayment & { idempotencyKey?: string }>(
+export function withReply<T extends FinalPayment>(
   payment: T,
   { answer, refusal, receipt }: FinalPayment,
 ): T | SmtError {
   if (!refusal) return { ...payment, stage: "credited", answer, replyReceipt: receipt };
-  const { id, idempotencyKey: key } = payment;
+  const [{ kind, text }, { id }] = [refusal, payment];
   // After the message come `retryable`, the details, the payment's stage, and `refused`.
-  return new SmtError(
-    refusal.kind,
-    refusal.text || refusal.kind,
-    false,
-    { id, ...(key !== undefined && { idempotency_key: key }) },
-    undefined,
-    true,
-  );
+  return new SmtError(kind, text || kind, false, { id }, undefined, true).copy({ final: true });
 }

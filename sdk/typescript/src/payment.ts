@@ -1,8 +1,9 @@
 // Encodes and parses payments, for the wallet and for the verification of receipts.
 // `docs/reference/formats.md` specifies the bytes.
-import { concatBytes, randomBytes } from "@noble/hashes/utils.js";
+import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { digest, little } from "./key.js";
 import type { Reader } from "./reader.js";
+import { idBytes, idText } from "./request.js";
 
 /** The hash domain of a payment's id. */
 export const PAYMENT_CONTEXT = "smt 2026-11-20 payment";
@@ -23,6 +24,16 @@ export interface Terms {
   memo: Uint8Array;
 }
 
+/**
+ * What has used a request id:
+ *
+ * - `paid`: a payment of money.
+ * - `cancelled`: a payment of 0 to oneself. No other payment has had the id, or ever will.
+ * - `revoked`: the same with the memo `revoke`. It is accepted even for an id that is used or too
+ *   old, so it proves only that no later payment will have the id.
+ */
+export type RequestState = "paid" | "cancelled" | "revoked";
+
 /** A parsed payment with its signature. */
 export interface SignedPayment extends Terms {
   id: Uint8Array;
@@ -30,7 +41,8 @@ export interface SignedPayment extends Terms {
   /** The payer's public key. */
   payerKey: Uint8Array;
   seq: bigint;
-  nonce: Uint8Array;
+  /** Absent for the nil id. */
+  requestId: string | undefined;
   signature: Uint8Array;
   /** The whole encoded payment, including the signature. */
   bytes: Uint8Array;
@@ -56,16 +68,24 @@ export const memoBytesMax = (payee: Uint8Array, memo: Uint8Array): number =>
 export const memoTextOf = (memo: Uint8Array): string =>
   new TextDecoder("utf-8", { ignoreBOM: true }).decode(memo);
 
-/**
- * Encodes a payment without its signature. By default the nonce is random, so that an endpoint
- * cannot pass off the receipt of an earlier, otherwise identical payment as this payment's.
- */
+/** Returns the terms of a cancellation or a revocation by this account. */
+export const endingTerms = (account: Uint8Array, state: "cancelled" | "revoked"): Terms => ({
+  payee: account,
+  amount: 0n,
+  memo: utf8ToBytes(state === "revoked" ? "revoke" : ""),
+});
+
+/** Returns what a valid signed payment does to its request id. */
+export const stateOf = ({ amount, memo }: Pick<Terms, "amount" | "memo">): RequestState =>
+  amount > 0n ? "paid" : memo.length === 0 ? "cancelled" : "revoked";
+
+/** Encodes a payment without its signature. */
 export function paymentRecord(
   network: number,
   payerKey: Uint8Array,
   seq: bigint,
   terms: Terms,
-  nonce: Uint8Array = randomBytes(8),
+  requestId: string,
 ): Uint8Array {
   const { payee, amount, memo } = terms;
   return concatBytes(
@@ -76,7 +96,7 @@ export function paymentRecord(
     little(8, amount),
     little(4, memo.length),
     memo,
-    nonce,
+    idBytes(requestId),
   );
 }
 
@@ -91,7 +111,7 @@ export function readPayment(reader: Reader): SignedPayment {
     reader.u64(),
   ];
   const memo = reader.sized(CALL_BYTES_MAX);
-  const nonce = reader.take(8);
+  const request = reader.take(16);
   const id = digest(PAYMENT_CONTEXT, reader.since(start));
   const signature = reader.take(64);
   return {
@@ -102,7 +122,7 @@ export function readPayment(reader: Reader): SignedPayment {
     payee,
     amount,
     memo,
-    nonce,
+    requestId: request.some((byte) => byte !== 0) ? idText(request) : undefined,
     signature,
     bytes: reader.since(start),
   };

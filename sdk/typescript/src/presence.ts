@@ -266,18 +266,11 @@ class SessionKeeper {
     this.#will = undefined;
   }
 
-  /**
-   * Calls a method of the object. The call bypasses the journal, because it must not be resent
-   * after the application restarts.
-   */
+  /** Calls a method of the object. */
   async #call(method: number, values: Plain[], options: WaitOptions): Promise<void> {
     const { connection, address, payer } = this.#parts;
     await connection
       .calls()
-      .make(
-        this.#signer,
-        { ...unsigned(address, method, values), payer, skipsJournal: true },
-        options,
-      );
+      .make(this.#signer, { ...unsigned(address, method, values), payer }, options);
   }
 }

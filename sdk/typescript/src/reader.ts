@@ -34,8 +34,8 @@ export function bytesOf(hex: unknown, length?: number): Uint8Array {
   return hexToBytes(hex);
 }
 
-/** Checks the mark and the version of a receipt or a genesis file, and returns what follows. */
-export function contentOf(bytes: Uint8Array, mark: "gens" | "rcpt" | "hist"): Uint8Array {
+/** Checks the mark and the version of a genesis, receipt or verdict, and returns what follows. */
+export function contentOf(bytes: Uint8Array, mark: "gens" | "rcpt" | "hist" | "vrdt"): Uint8Array {
   const reader = new Reader(bytes);
   const [found, version] = [String.fromCharCode(...reader.take(4)), reader.number(1)];
   need(found === mark && version > 0, "its first bytes are wrong");
@@ -63,6 +63,13 @@ export class Reader {
   /** Reads an unsigned integer of `length` bytes, which must be at most 4. */
   number(length: number): number {
     return this.take(length).reduceRight((high, low) => 256 * high + low, 0);
+  }
+
+  /** Reads a byte that must be 0 or 1. */
+  flag(): boolean {
+    const byte = this.number(1);
+    need(byte <= 1, "a flag is malformed");
+    return byte === 1;
   }
 
   u64(): bigint {

@@ -22,8 +22,10 @@ import { contentOf, need, Reader } from "./reader.js";
 
 /** A payment that a receipt proves. Every field comes from the verified bytes. */
 export interface FinalPayment {
-  /** The payment's id, in hex. */
+  /** The payment's hash, in hex. */
   id: string;
+  /** The payer's request id. Absent if the payment has none, as those of objects do. */
+  requestId?: string;
   payer: Address;
   payee: Address;
   amount: bigint;
@@ -111,7 +113,7 @@ export function readReceipt(
   reader.take(8 + 17);
   const header = headerDigest(reader.since(0));
 
-  const { id, payerKey, payee, amount, memo, seq, ...payment } = readPayment(reader);
+  const { id, payerKey, payee, amount, memo, seq, requestId, ...payment } = readPayment(reader);
   need(payment.network === network, "the payment is of another network");
   const index = reader.number(2);
   const siblings = reader.list(SIBLINGS_MAX, () => reader.take(32));
@@ -176,6 +178,7 @@ export function readReceipt(
 
   return {
     id: bytesToHex(id),
+    ...(requestId && { requestId }),
     payer: addressText(payer, address_prefix),
     payee: addressText(payee, address_prefix),
     amount,

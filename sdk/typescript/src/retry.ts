@@ -21,6 +21,8 @@ const TRY_ANOTHER_ENDPOINT = [
 const BUSY_PAUSE_MS = 800;
 /** Longest pause that an endpoint can ask for. */
 const RETRY_AFTER_MS_MAX = 5_000;
+/** How often `despiteRateLimit` tries. There is a limit because the endpoint may be lying. */
+const RATE_LIMIT_TRIES = 3;
 
 /**
  * Prepares the next attempt after a retryable error, by asking the link to switch endpoints if that
@@ -28,7 +30,7 @@ const RETRY_AFTER_MS_MAX = 5_000;
  * has asked for that.
  */
 export function recover(link: Link, error: SmtError, usualMs: number): number {
-  const staysBusy = usualMs >= BUSY_PAUSE_MS && error.is("expired", "overloaded");
+  const staysBusy = usualMs >= BUSY_PAUSE_MS && error.is("expired", "overloaded", "unsettled");
   if (staysBusy || error.is(...TRY_ANOTHER_ENDPOINT)) link.leave(error);
   const askedMs = Number(error.details.retry_after_ms);
   return askedMs > usualMs && link.isOpen
@@ -57,6 +59,8 @@ export async function repeat<T>(
       const outcome = await link.until(settle(attempt), deadline);
       if (!(outcome instanceof SmtError)) return outcome.value;
       if (!outcome.retryable) throw outcome;
+      // An attempt that the deadline has cut short must not hide the error before it.
+      if (outcome.is("timeout")) deadline.check();
       cause = outcome;
       // Pause only if the socket is still the same, because reconnecting has its own backoff. A
       // pause that is shortened to fit the deadline ends just after it, so that no attempt begins
@@ -74,10 +78,27 @@ export async function repeat<T>(
       "timeout",
       `no endpoint has answered in time${cause ? `; the last error was: ${cause.message}` : ""}`,
       true,
-      {
-        ...(cause && { cause: cause.kind }),
-      },
+      cause && { cause: cause.details.cause ?? cause.kind },
     );
+  }
+}
+
+/**
+ * Makes the second request of an attempt, and waits out a rate limit a few times. If the whole
+ * attempt began again instead, its first request would use up the allowance each time.
+ */
+export async function despiteRateLimit<T>(
+  request: () => Promise<T>,
+  deadline: Deadline,
+): Promise<T> {
+  for (let triesLeft = RATE_LIMIT_TRIES; ;) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!(error instanceof SmtError && error.is("rate_limited")) || --triesLeft === 0)
+        throw error;
+      await deadline.sleep(Math.min(Number(error.details.retry_after_ms) || 0, RETRY_AFTER_MS_MAX));
+    }
   }
 }
 

@@ -93,7 +93,7 @@ async function* iterate<T>(
         );
         await deadline.race(new Promise<void>((done) => (wake = done)));
       } else if (deadline.signal?.aborted) {
-        // This throws `cancelled`, although values are still buffered.
+        // This throws `aborted`, although values are still buffered.
         deadline.check();
       }
       const next = waiting.shift()!;

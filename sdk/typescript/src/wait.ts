@@ -1,4 +1,4 @@
-// Timeouts and cancellation, for every function of this library that waits.
+// Timeouts and abort signals, for every function of this library that waits.
 import { SmtError } from "./error.js";
 
 /**
@@ -18,7 +18,7 @@ export interface WaitOptions {
    * function documents another. `Infinity` is allowed.
    */
   timeout?: number | undefined;
-  /** Aborting this signal makes the function fail with `cancelled`. */
+  /** Aborting this signal makes the function fail with `aborted`. */
   signal?: Signal | undefined;
 }
 
@@ -30,7 +30,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));
 
 const timedOut = () => new SmtError("timeout", "the timeout has passed", true);
-const cancelled = () => new SmtError("cancelled", "the caller has cancelled the wait");
+const aborted = () => new SmtError("aborted", "the caller has aborted the wait");
 
 /**
  * A time limit and an abort signal that several steps share. Pass it to each step as its
@@ -59,14 +59,14 @@ export class Deadline implements WaitOptions {
     return this.leftMs;
   }
 
-  /** Throws `cancelled` if the signal is aborted, or `timeout` if the deadline has passed. */
+  /** Throws `aborted` if the signal is aborted, or `timeout` if the deadline has passed. */
   check(): void {
-    if (this.signal?.aborted) throw cancelled();
+    if (this.signal?.aborted) throw aborted();
     if (this.leftMs === 0) throw timedOut();
   }
 
   /**
-   * Waits for `work`, but fails early with `timeout` or `cancelled`. That does not stop the work
+   * Waits for `work`, but fails early with `timeout` or `aborted`. That does not stop the work
    * itself.
    */
   race<T>(work: T | PromiseLike<T>): Promise<T> {
@@ -74,7 +74,7 @@ export class Deadline implements WaitOptions {
     let cancel = () => {};
     const raced = new Promise<T>((resolve, reject) => {
       Promise.resolve(work).then(resolve, reject);
-      cancel = () => reject(cancelled());
+      cancel = () => reject(aborted());
       if (this.signal?.aborted) cancel();
       this.signal?.addEventListener("abort", cancel);
       // Check the clock when the timer fires, because a timer can fire a millisecond early.
@@ -90,7 +90,7 @@ export class Deadline implements WaitOptions {
     });
   }
 
-  /** Sleeps for `ms`, but fails early with `timeout` or `cancelled`. */
+  /** Sleeps for `ms`, but fails early with `timeout` or `aborted`. */
   async sleep(ms: number): Promise<void> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     await this.race(new Promise((wake) => (timer = setTimeout(wake, ms)))).finally(() =>

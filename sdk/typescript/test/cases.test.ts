@@ -9,8 +9,9 @@ import { resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { shardOf } from "../src/committee.js";
-import { addressBytes, addressText, Key, verifyGenesis } from "../src/index.js";
+import { addressBytes, addressText, Key, newId, verifyGenesis } from "../src/index.js";
 import { readReceipt } from "../src/receipt.js";
+import { idAt, idTimeMs } from "../src/request.js";
 import { command, EXAMPLES, launch, publish, skip, skipCompiler, skipPython } from "./dev.js";
 import {
   ask,
@@ -19,9 +20,10 @@ import {
   type Line,
   readOperation,
   readPayment,
+  reply as replyOf,
   type Reply,
 } from "./endpoint.js";
-import { loot, type Loot, plans } from "./lies.js";
+import { forge, type FORGERIES, isSubmission, loot, type Loot, plans } from "./lies.js";
 import { type Language, LANGUAGES, type Outcome, prepare, Runner, type Step } from "./runner.js";
 import { refuse } from "./stand-in.js";
 
@@ -33,12 +35,14 @@ const SOON_MS = 30_000;
 /** The address of an object that does not exist. */
 const NOWHERE = addressText(new Uint8Array(32).fill(255, 16), "smtdev");
 const FAMILY_TRITS = 9;
-/** Keys that all languages use. */
-const SHARED = { common: keyApart(NOWHERE), shop: keyApart(NOWHERE) };
+/** Keys and request ids that all languages use. */
+const SHARED = { common: keyApart(NOWHERE), shop: keyApart(NOWHERE), shared: namedIds() };
+/** How far the time of a fresh id may be from now. */
+const FRESH_MS = 20_000;
 
 /**
  * What happens to the next definite reply to the method `on`, or to the next notification of the
- * topic `on`.
+ * topic `on`. `smt_submitTransaction` also stands for its plural.
  */
 interface Fault {
   on: string;
@@ -61,6 +65,8 @@ interface Fault {
   details?: object;
   /** These fields change. Null removes one. */
   change?: object;
+  /** The verdict is forged in this way. */
+  forge?: keyof typeof FORGERIES;
 }
 
 interface Expectation extends Omit<Outcome, "fails"> {
@@ -133,6 +139,12 @@ function keyApart(object: string): { secret: string; address: string } {
     : { secret: key.export(), address };
 }
 
+/** A record whose every field is a request id, which is made when it is first read. */
+function namedIds(): Record<string, string> {
+  const ids: Record<string, string> = {};
+  return new Proxy(ids, { get: (_, name: string) => (ids[name] ??= newId()) });
+}
+
 /** One client on its way through the cases. */
 class Client {
   readonly endpoint = new Endpoint(() => network.urls, { tls: true });
@@ -142,7 +154,7 @@ class Client {
   readonly #key = Key.make();
   readonly #closed = new Set<string>();
   runner: Runner;
-  /** A second process with the same key and journal. */
+  /** A second process with the same key. */
   #elsewhere?: Runner;
   #plan: keyof ReturnType<typeof plans> = "honest";
   #settings = {};
@@ -152,7 +164,13 @@ class Client {
   readonly #requests = new Map<string, number>();
   readonly #wills = new Map<Line, number>();
   /** The sockets that the verb `stall` has affected, and how. */
-  readonly #stalls = new Map<Line, "hung" | "cut off" | "swallowing" | "busy">();
+  readonly #stalls = new Map<
+    Line,
+    "hung" | "cut off" | "swallowing" | "busy" | "misleading" | "forgetful"
+  >();
+  /** The parameters of each submission that a plan has withheld, as JSON, with its method. */
+  readonly #withheld = new Map<string, string>();
+  #verdict = "";
   #delayMs = 0;
   #subscriptions = 0;
   #read = { arguments: "", after: "", read: "" };
@@ -177,7 +195,8 @@ class Client {
       loot,
     };
     Object.assign(this.#values, {
-      language,
+      ids: namedIds(),
+      own: SHARED.shared[language],
       devices: keyApart(object),
       spender: keyApart(object),
       employer: keyApart(object),
@@ -237,8 +256,6 @@ class Client {
         genesis,
         object,
         secret: this.#key.export(),
-        folder: "wallet",
-        calls: false,
         signer: "key",
         ...changes,
       };
@@ -258,6 +275,16 @@ class Client {
     fault: (fault) => this.faults.push(fault),
     "end faults": () => void this.faults.splice(0),
     endpoint: (plan) => (this.#plan = plan),
+    release: async () => {
+      for (const [params, method] of this.#withheld)
+        await replyOf(network.urls[0]!, method, { ...JSON.parse(params), timeout_ms: 3000 });
+      this.#withheld.clear();
+    },
+    "id in": (ms) => idAt(Date.now() + ms),
+    "is fresh": (id) =>
+      /^[0-9a-f-]{14}7[0-9a-f-]{21}$/.test(id) && Math.abs(idTimeMs(id) - Date.now()) < FRESH_MS,
+    "upper case": (text) => text.toUpperCase(),
+    "last verdict": () => this.#verdict,
     cut: () => this.endpoint.cut(),
     stall: (how) =>
       this.endpoint.lines.forEach((line) => {
@@ -279,11 +306,11 @@ class Client {
       return count <= most;
     },
     payouts: (count, amount, name) =>
-      Array.from({ length: count }, (_, at) => [
+      Array.from({ length: count }, () => [
         addressText(randomBytes(32), "smtdev"),
         amount,
         name,
-        `${name} ${at}`,
+        newId(),
       ]),
     outcomes: (results) => {
       const counts: Record<string, number> = {};
@@ -360,27 +387,31 @@ class Client {
     if (stall === "cut off" && isInfo)
       return { result: { ...(await call.honest()).result, epoch: "1" } };
     if (stall === "busy" && !isInfo) return { error: refuse("overloaded", true) };
+    if (stall === "forgetful") return this.#plans["forgets ids"](call);
+    if (stall === "misleading") return this.#mislead(call);
     // The node gets the request, so a client that signed again would pay twice.
     if (stall && call.method.startsWith("smt_submit")) return void call.honest();
     if (this.#delayMs > 0 && !isInfo) await sleep(this.#delayMs);
-    if (this.faults[0]?.on === call.method && this.faults[0].swallow) {
+    const on = call.method.replace("submitTransactions", "submitTransaction");
+    if (this.faults[0]?.on === on && this.faults[0].swallow) {
       const fault = this.faults[0].lasts ? this.faults[0] : this.faults.shift()!;
       return fault.refuse
         ? { error: refuse(fault.refuse, fault.retryable, fault.details) }
         : { result: {} };
     }
+    if (isSubmission(call) && ["withholds", "runs ahead"].includes(this.#plan))
+      this.#withheld.set(JSON.stringify(call.params), call.method);
     const reply: Reply | void = await this.#plans[this.#plan](call);
     if (!reply) return;
     if (call.method === "smt_setWill") this.#wills.set(call.line, reply.result?.wills);
+    if (call.method === "smt_getVerdict") this.#verdict = reply.result?.verdict;
     if (call.method === "smt_readObject") this.#read = call.params;
     if (call.method === "smt_submitOperation") this.#changed = Number(reply.result?.ordinal);
     if (call.method === "smt_subscribe") this.#closed.delete(reply.result?.subscription);
     if (call.method === "smt_subscribe" && reply.result) this.#subscriptions++;
     if (call.method === "smt_unsubscribe" && reply.result?.removed) this.#subscriptions--;
     const fault =
-      this.faults[0]?.on === call.method && !reply.error?.data.retryable
-        ? this.faults.shift()
-        : undefined;
+      this.faults[0]?.on === on && !reply.error?.data.retryable ? this.faults.shift() : undefined;
     if (fault?.cut) return call.line.cut();
     if (fault?.kill) return this.runner.kill();
     if (fault?.restart) return restart(this.language);
@@ -391,6 +422,19 @@ class Client {
         }),
       };
     if (fault?.change) change(reply.result, fault.change);
+    if (fault?.forge) reply.result.verdict = forge(reply.result.verdict, fault.forge);
+    return reply;
+  }
+
+  /** Names another seq each time, and answers each payment as if a rival had been faster. */
+  async #mislead(call: Call): Promise<Reply> {
+    const count = this.#requests.get("misled") ?? 0;
+    if (isSubmission(call)) {
+      this.#requests.set("misled", count + 1);
+      return { error: refuse("seq_used") };
+    }
+    const reply = await call.honest();
+    if (call.method === "smt_getRequests" && reply.result) reply.result.next_seq = `${100 + count}`;
     return reply;
   }
 
@@ -408,7 +452,10 @@ test("the cases of applications", options, (context) =>
   runCases(context, "applications", 0, "--closed"),
 );
 test("the cases of failover", options, (context) => runCases(context, "failover", 0));
-test("the cases of false failures", options, (context) => runCases(context, "failures", 0));
+test("the cases of verdicts", options, (context) => runCases(context, "verdicts", 0));
+test("the cases of verdicts in a closed network", options, (context) =>
+  runCases(context, "verdicts", 0, "--closed"),
+);
 test("the cases of gas", options, (context) => runCases(context, "gas", 0, "--public-limits"));
 
 /** The flags with which a command pays for what it needs, from a new account. */
@@ -426,6 +473,7 @@ async function runCases(
   ...flags: string[]
 ) {
   restarts = 0;
+  meetings.clear();
   rmSync(FOLDER, { recursive: true, force: true });
   const url = (await boot(...flags)).urls[0]!;
   context.after(() => network.node.kill("SIGKILL") && once(network.node, "exit"));

@@ -8,10 +8,8 @@ import { WebSocket, WebSocketServer } from "ws";
 import {
   addressBytes,
   addressText,
-  type CallJournal,
   Connection,
   type ConnectionOptions,
-  decode,
   Key,
   SharedObject,
 } from "../src/index.js";
@@ -71,9 +69,6 @@ async function endpoint(
 }
 
 const silence = () => new Promise(() => {});
-const until = async (done: () => boolean) => {
-  while (!done()) await sleep(5);
-};
 
 test("whatever an endpoint sends, the next one is tried", async (context) => {
   const honest = await endpoint(context);
@@ -227,7 +222,7 @@ test("without a genesis, a network of value can be read but not changed", async 
 test("an error tells whether the call was signed", async (context) => {
   const ends: Record<string, (connection: Connection) => WaitOptions> = {
     timeout: () => ({ timeout: 1500 }),
-    cancelled: () => ({ signal: AbortSignal.timeout(1500) }),
+    aborted: () => ({ signal: AbortSignal.timeout(1500) }),
     closed: (connection) => (setTimeout(() => connection.close(), 1500), {}),
   };
   await connect(context, [(await endpoint(context)).url]).connection.network();
@@ -294,37 +289,6 @@ test("a foreign signer keeps the order of calls, and its wrong signature is not 
   );
   assert.deepEqual(await Promise.all(outcomes), [1, "bad_signature", "bad_signature", 2]);
   assert.equal(server.sent.length, 2);
-});
-
-test("a call without an outcome stays in the journal, and is finished as the same bytes", async (context) => {
-  const stored = new Map<string, string>();
-  const journal: CallJournal = {
-    putCall: async (_, id, operation) => void stored.set(id, operation),
-    removeCall: async (_, id) => void stored.delete(id),
-    listCalls: async () => [...stored.values()],
-  };
-  const honest = await endpoint(context);
-  const deaf = await endpoint(context, {
-    smt_submitOperation: (...request) => honest.counter.answer(...request).then(silence),
-  });
-  const before = connect(context, [deaf.url], { journal });
-  const interrupted = assert.rejects(before.client.add(5), { kind: "outcome_unknown" });
-  await until(() => honest.counter.total === 5);
-  assert.deepEqual([stored.size, await before.connection.openCalls()], [1, []]);
-  before.connection.close();
-  await interrupted;
-
-  const { connection, client } = connect(context, [honest.url], { journal });
-  const [open] = await connection.openCalls();
-  assert.deepEqual(
-    [open!.object, open!.caller, open!.method, decode(open!.arguments)],
-    [TABLE, key.address("smtdev"), 2, [5]],
-  );
-  assert.deepEqual(await connection.finishCalls(), [{ call: open, answer: Uint8Array.of(5) }]);
-  assert.deepEqual(honest.sent, deaf.sent);
-  assert.equal(await client.add(1), 6);
-  await assert.rejects(client.add(13), { kind: "unlucky" });
-  assert.equal(stored.size, 0);
 });
 
 test("an endpoint cannot have another object called as the registry", async (context) => {

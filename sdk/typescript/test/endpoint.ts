@@ -8,6 +8,7 @@ import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket, WebSocketServer } from "ws";
 import { digest } from "../src/key.js";
 import { applyPatch, readFrame } from "../src/patch.js";
+import { idText } from "../src/request.js";
 import { TLS } from "./runner.js";
 
 /** A JSON-RPC reply without its id. */
@@ -61,9 +62,10 @@ export function readPayment(hex: string) {
   return {
     id: bytesToHex(digest("smt 2026-11-20 payment", record)),
     network: record.readUInt32LE(0),
-    slot: record.toString("hex", 4, 44),
+    seq: record.readBigUInt64LE(36),
     amount: Number(record.readBigUInt64LE(76)),
-    memo: record.toString("utf8", 88, record.length - 8),
+    memo: record.toString("utf8", 88, record.length - 16),
+    requestId: idText(record.subarray(-16)),
   };
 }
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { openSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { WebSocket } from "ws";
-import { Connection, decode, Key, type Operation, SharedObject, t } from "../src/index.js";
+import { Connection, decode, Key, newId, type Operation, SharedObject, t } from "../src/index.js";
 import {
   binary,
   caughtUp,
@@ -19,12 +19,12 @@ import {
 const SECONDS = Number(process.env.KILL_SECONDS ?? 12);
 const SEED = Number(process.env.KILL_SEED ?? Date.now() % 100_000);
 const FOLDER = "out/killed";
-/** Calls that each client has under way. */
+/** Calls that each client has under way. One of them has a request id. */
 const CALLS = 8;
 
 class Counter extends SharedObject {
   total = () => this.ask(1, t.tuple(), [], t.i32);
-  add = (by: number) => this.change(2, t.tuple(t.i32), [by], t.i32);
+  add = (by: number, id?: string) => this.change(2, t.tuple(t.i32), [by], t.i32, { id });
 }
 
 const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
@@ -32,6 +32,14 @@ const sleep = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 async function until(what: string, done: () => boolean) {
   for (const end = Date.now() + 20_000; !done(); await sleep(20))
     assert.ok(Date.now() < end, `not within 20 seconds: ${what}`);
+}
+
+/** Makes a call with an id, and repeats it. Both must have the same verified answer. */
+async function addTwice(counter: Counter): Promise<number> {
+  const id = newId();
+  const answer = await counter.add(1, id);
+  assert.equal(await counter.add(1, id), answer);
+  return answer;
 }
 
 /** A network of three processes. */
@@ -109,8 +117,8 @@ test(
     let ends = false;
     const answers: number[] = [];
     const calling = clients.flatMap(({ counter }) =>
-      Array.from({ length: CALLS }, async () => {
-        while (!ends) answers.push(await counter.add(1));
+      Array.from({ length: CALLS }, async (_, at) => {
+        while (!ends) answers.push(await (at === 0 ? addTwice(counter) : counter.add(1)));
       }),
     );
     let finished = false;

@@ -1,5 +1,5 @@
 // Each client pays and calls behind an endpoint that lies at random. Afterwards the endpoint
-// submits all that it has held back, an honest one finishes the open payments, and the network's
+// submits all that it has held back, an honest one cancels every request id, and the network's
 // record is compared with what the client has reported.
 //
 // `scripts/test liar` makes the long run. It sets LIES, SEED and LANGUAGES, and CARELESS to show
@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { test } from "node:test";
-import { Key } from "../src/index.js";
+import { decode, Key, newId } from "../src/index.js";
 import { launch, publish, random, skip, skipCompiler, skipPython } from "./dev.js";
 import { ask, Endpoint, readOperation, readPayment, reply } from "./endpoint.js";
 import { type Draw, liar, loot, type Loot, pick } from "./lies.js";
@@ -23,7 +23,7 @@ const TIMEOUT_MS = 1_500;
 const LATE_MS_MAX = 15_000;
 /**
  * Clients mostly wait between their tries, so a long run has several accounts at once. Two
- * processes share each key and journal.
+ * processes share each key.
  */
 const ACCOUNTS = Math.min(6, Math.ceil(LIES / 500));
 
@@ -53,9 +53,19 @@ const CARELESS: [string, RegExp, Application][] = [
     /reported as paid/,
     async (runner, step) => {
       const outcome = await runner.do(...step);
-      const [verb, payee, amount, memo, , key] = step;
+      const [verb, payee, amount, memo] = step;
       return verb === "pay" && outcome.fails === "outcome_unknown"
-        ? { gives: { id: outcome.details!.id, payee, amount, memo, key } }
+        ? { gives: { id: "00", request_id: outcome.details!.request_id, payee, amount, memo } }
+        : outcome;
+    },
+  ],
+  [
+    "pays under a new id after an error",
+    /is paid 2 times/,
+    async (runner, step) => {
+      const outcome = await runner.do(...step);
+      return outcome.fails && step[0] === "pay"
+        ? runner.do(...(step.with(5, newId()) as Step))
         : outcome;
     },
   ],
@@ -71,16 +81,20 @@ const CARELESS: [string, RegExp, Application][] = [
 
 /** A step `pay many` as the single payments that it stands for. */
 const eachOf = ([, lines]: Step, outcome: Outcome): [Step, Outcome][] =>
-  (lines as unknown[][]).map(([payee, amount, memo, key], at) => {
+  (lines as unknown[][]).map(([payee, amount, memo, id], at) => {
     const result = outcome.gives?.[at] ?? outcome;
-    return [["pay", payee, amount, memo, "final", key], result.fails ? result : { gives: result }];
+    return [["pay", payee, amount, memo, "final", id], result.fails ? result : { gives: result }];
   });
+
+const read = (hex: string) => decode(new Uint8Array(Buffer.from(hex, "hex")));
 
 /** One language's run: what was asked, and what came of it. */
 class Run {
   readonly faults: string[] = [];
   readonly counts = { answers: 0, lies: 0, calls: 0, payments: 0, failures: 0 };
   readonly #endpoints: Endpoint[] = [];
+  /** The calls that have a request id. */
+  readonly #calls: [Step, Outcome][] = [];
   readonly #payee = Key.make().address("smtdev");
 
   constructor(
@@ -108,8 +122,6 @@ class Run {
       genesis: genesis.hash,
       secret: key.export(),
       object: this.object,
-      folder: address,
-      calls: seed % 2 === 0,
       signer: "key",
     };
     const asked: [Step, Outcome][] = [];
@@ -122,13 +134,12 @@ class Run {
       await reply(urls[0]!, "smt_submitTransaction", { payment, timeout_ms: 100 });
     const runner = new Runner(this.language, `${FOLDER}/${this.language}`);
     await runner.get("connect", { ...settings, endpoints: urls });
-    const finished = await runner.get("finish payments");
-    if ((await runner.get("open payments")).length > 0)
-      this.faults.push("payments stay open at an honest endpoint");
-    if (settings.calls)
-      await runner.get("timeout", TIMEOUT_MS).then(() => runner.get("finish calls"));
+    // A cancellation tells for good what has used each id.
+    const truth = new Map<string, any>();
+    for (const { requestId } of signed.map(readPayment))
+      if (!truth.has(requestId)) truth.set(requestId, await runner.get("cancel", requestId));
     await runner.end();
-    await this.#auditPayments(address, signed, asked, finished);
+    await this.#auditPayments(address, signed, asked, truth);
   }
 
   /** Works behind an endpoint of its own until enough lies are told. */
@@ -158,7 +169,8 @@ class Run {
       if (Date.now() - began > TIMEOUT_MS + LATE_MS_MAX)
         this.faults.push(`${step[0]} has outlasted its timeout`);
       if (outcome.fails) this.counts.failures++;
-      if (step[0] === "pay") asked.push([step, outcome]);
+      if (step[0] === "pay" || step[0] === "cancel") asked.push([step, outcome]);
+      if (step[0] === "add" && step[2]) this.#calls.push([step, outcome]);
       if (step[0] === "pay many") asked.push(...eachOf(step, outcome));
     }
     await runner.end();
@@ -167,95 +179,78 @@ class Run {
   }
 
   /**
-   * Each call has an argument of its own. Payments often have the terms of an earlier one, with its
-   * idempotency key if it had one.
+   * Each call has an argument of its own, and each order a memo of its own. Those with a request id
+   * are often repeated.
    */
   #step(draw: Draw, settings: object, asked: [Step, Outcome][]): Step {
-    const kind = draw(20);
+    const kind = draw(22);
+    const recent = asked
+      .slice(-8)
+      .flatMap(([step]) => (step[0] === "pay" && step[5] ? [step] : []));
     if (kind === 0) return ["connect", settings];
     if (kind === 1) return ["total"];
-    if (kind < 7) return ["add", ++this.counts.calls];
-    if (kind < 11 && asked.length > 0) return pick(draw, asked.slice(-4))[0];
+    if (kind === 2 && this.#calls.length > 0) return pick(draw, this.#calls.slice(-4))[0];
+    if (kind < 8) return ["add", ++this.counts.calls, draw(2) === 0 ? newId() : null];
+    if (kind === 8 && recent.length > 0) return ["cancel", pick(draw, recent)[5]];
+    if (kind < 13 && recent.length > 0) return pick(draw, recent);
     const name = `order ${draw(2 ** 30)}`;
-    if (kind >= 16) {
-      // A list repeats some recent payments, and adds new ones.
-      const recent = asked.slice(-8).filter(([step]) => step[5] !== null && draw(2) === 0);
-      const again = new Map(
-        recent.map(([[, payee, amount, memo, , key]]) => [key, [payee, amount, memo, key]]),
-      );
-      const added = Array.from({ length: 1 + draw(5) }, (_, at) => [
-        this.#payee,
-        1 + draw(5),
-        `${name} ${at}`,
-        `${name} ${at}`,
-      ]);
-      return ["pay many", [...again.values(), ...added]];
-    }
-    return ["pay", this.#payee, 1 + draw(5), name, "final", draw(2) === 0 ? name : null];
+    if (kind < 18)
+      return ["pay", this.#payee, 1 + draw(5), name, "final", draw(2) === 0 ? newId() : null];
+    // A list repeats some recent payments, and adds new ones.
+    const again = new Map(
+      recent
+        .filter(() => draw(2) === 0)
+        .map(([, payee, amount, memo, , id]) => [id, [payee, amount, memo, id]]),
+    );
+    const added = Array.from({ length: 1 + draw(5) }, (_, at) => [
+      this.#payee,
+      1 + draw(5),
+      `${name} ${at}`,
+      newId(),
+    ]);
+    return ["pay many", [...again.values(), ...added]];
   }
 
+  /** `truth` has the result of cancelling each id that was signed. */
   async #auditPayments(
     address: string,
     signed: string[],
     asked: [Step, Outcome][],
-    finished: any[],
+    truth: Map<string, any>,
   ) {
     const { faults } = this;
-    const payments = signed.map(readPayment);
-    payments.forEach(({ network }) => this.#auditNetwork(network));
-    if (new Set(payments.map(({ slot }) => slot)).size < payments.length)
-      faults.push("two payments are signed at one seq");
-
-    for (const [[, payee, amount, memo, , key], { gives, fails }] of asked) {
-      if (fails === "void")
-        faults.push(`${memo} is reported as void, though nothing else has used the key`);
-      const isAsked =
-        !gives ||
-        (gives.payee === payee &&
-          gives.amount === amount &&
-          gives.memo === memo &&
-          gives.key === key);
-      if (!isAsked) faults.push(`${memo} is answered with ${JSON.stringify(gives)}`);
+    const attempts = signed.map(readPayment);
+    attempts.forEach(({ network }) => this.#auditNetwork(network));
+    for (const [step, { gives, fails, final, details }] of asked) {
+      const [verb, payee, amount, memo, , given] = step;
+      const id = gives?.request_id ?? details?.request_id ?? given;
+      const used = truth.get(id);
+      if (gives && (used?.id !== gives.id || used.state !== (gives.state ?? "paid")))
+        faults.push(`${id} is reported as ${gives.state ?? "paid"}, but is ${used?.state}`);
+      const isAsked = gives?.payee === payee && gives?.amount === amount && gives?.memo === memo;
+      if (verb === "pay" && gives && !(isAsked && id === (given ?? id)))
+        faults.push(`${memo} is answered with ${JSON.stringify(gives)}`);
+      const wasCancelled = asked.some(([step]) => step[0] === "cancel" && step[1] === id);
+      if (final && !(fails === "cancelled" && wasCancelled && used?.state === "cancelled"))
+        faults.push(`${id} has the final error ${fails}, but is ${used?.state}`);
+      if (verb === "pay" && !given && details?.signed === "false" && used)
+        faults.push(`${id} is reported as not signed`);
     }
-    for (const { fails } of finished)
-      if (fails) faults.push(`an honest endpoint ends a payment as ${fails}`);
 
-    // An idempotency key may report its one payment any number of times.
-    const successes = [...asked.map(([, { gives }]) => gives), ...finished].filter(
-      (payment) => payment?.id,
+    const made = attempts.filter(
+      ({ id, requestId, amount }) => amount > 0 && truth.get(requestId).id === id,
     );
-    const paid = new Map<string, any>();
-    for (const payment of successes) {
-      if (paid.has(payment.id) && payment.key === null)
-        faults.push(`${payment.id} is reported as paid to two callers`);
-      paid.set(payment.id, payment);
-    }
-    const made = [...paid.values()];
-    for (const { id, memo, key } of made) {
-      const { result } = await reply(this.world.urls[0]!, "smt_getTransaction", { id });
-      if (result?.payment.memo !== Buffer.from(memo).toString("hex"))
-        faults.push(`${id} is reported as paid, but the network lacks it`);
-      // Any error but `outcome_unknown` promises that nothing was signed.
-      const mayHavePaid = asked.filter(
-        ([step, { fails }]) => step[3] === memo && (!fails || fails === "outcome_unknown"),
-      ).length;
+    for (const { memo } of made) {
       const times = made.filter((other) => other.memo === memo).length;
-      if (times > Math.min(mayHavePaid, key === null ? Infinity : 1))
-        faults.push(`${memo} is paid ${times} times`);
+      if (times > 1) faults.push(`${memo} is paid ${times} times`);
     }
-    for (const { id } of payments)
-      if (!paid.has(id)) faults.push(`${id} is signed, but no caller has learned of it`);
-
     const spent = made.reduce((sum, { amount }) => sum + amount, 0);
     const accounts = await Promise.all(
       this.world.urls.map((url) => ask(url, "smt_getAccount", { address })),
     );
-    const { next_seq, balance } = accounts.sort((a, b) => b.next_seq - a.next_seq)[0];
-    if (Number(next_seq) !== made.length || Number(balance) !== FUNDS - spent) {
-      faults.push(
-        `${made.length} payments of ${spent} are reported as paid, but ${next_seq} of ${FUNDS - balance} were made`,
-      );
-    }
+    const { balance } = accounts.sort((a, b) => b.next_seq - a.next_seq)[0];
+    if (Number(balance) !== FUNDS - spent)
+      faults.push(`the ids have paid ${spent}, but the account has lost ${FUNDS - balance}`);
     this.counts.payments += made.length;
   }
 
@@ -269,22 +264,32 @@ class Run {
       signatures.set(argument, (signatures.get(argument) ?? 0) + 1);
       await reply(url, "smt_submitOperation", { operation, timeout_ms: 500 });
     }
-    // A second signature is a fault even if the first has expired meanwhile.
+    // Other bytes are a fault even if the first have expired meanwhile. A repeat under an id has
+    // the same bytes.
     for (const [argument, times] of signatures)
       if (times > 1) this.faults.push(`add(${argument}) is signed ${times} times`);
 
     const runs = new Map<string, number>();
+    const answers = new Map<unknown, unknown>();
     for (let from = "", next = "0"; next !== from;) {
       const page = await ask(url, "smt_getOperations", {
         object: this.object,
         from: (from = next),
       });
-      for (const { arguments: argument } of page.operations)
+      for (const { arguments: argument, answer, origin } of page.operations) {
         runs.set(argument, (runs.get(argument) ?? 0) + 1);
+        if (origin === "signed") answers.set((read(argument) as unknown[])[0], read(answer));
+      }
       next = page.next;
     }
     for (const [argument, times] of runs)
       if (times > 1) this.faults.push(`add(${argument}) has run ${times} times`);
+    for (const [[, by], { gives, fails, final }] of this.#calls) {
+      if (!fails && gives !== answers.get(by))
+        this.faults.push(`add(${by}) is answered with ${gives}`);
+      if (final && (fails !== "expired" || answers.has(by)))
+        this.faults.push(`add(${by}) has the final error ${fails}`);
+    }
   }
 
   #auditNetwork(number: number) {

@@ -2,6 +2,7 @@
 // other networks and other payments have proven.
 import { writeFileSync } from "node:fs";
 import { Key } from "../src/index.js";
+import { signedPaymentOf } from "../src/receipt.js";
 import { command, launch, launchReplica } from "./dev.js";
 import {
   type Answerer,
@@ -72,24 +73,65 @@ export async function loot(url: string, folder: string) {
   replica.node.kill();
 
   const { id, receipt } = await anyPayment(url);
-  const seqProof = await ask(url, "smt_getSeqProof", { id });
   return {
     development,
     value,
     id: id as string,
     receipt: receipt as string,
     foreignReceipt: foreign.receipt as string,
-    seqProof,
   };
 }
 
-const isSubmission = ({ method }: Call) => method.startsWith("smt_submit");
+export const isSubmission = ({ method }: Call) => method.startsWith("smt_submit");
 /** The reply to a submission that says this about each of its payments. */
 const forEach = ({ params }: Call, say: (payment: string) => Reply): Reply =>
   params.payments ? { result: { outcomes: params.payments.map(say) } } : say(params.payment);
 const edit = async (call: Call, fields: object): Promise<Reply> => ({
   result: { ...(await call.honest()).result, ...fields },
 });
+
+/** Passes a call on. If it asks about request ids, `change` may alter the result. */
+const editRequests = async (call: Call, change: (result: any) => unknown): Promise<Reply> => {
+  const reply = await call.honest();
+  if (call.method === "smt_getRequests" && reply.result) change(reply.result);
+  return reply;
+};
+/** Passes a call on, and lets `change` alter those items of the result that have a receipt. */
+const editReceipts = async (call: Call, change: (items: { receipt: string }[]) => void) => {
+  const reply = await call.honest();
+  const { requests, outcomes } = reply.result ?? {};
+  const items = requests ?? outcomes?.map(({ result }: Reply) => result) ?? [reply.result];
+  change(items.filter((item: any) => item?.receipt));
+  return reply;
+};
+
+/** Where a verdict says whether an attempt has run, and where that attempt has its outcome. */
+const [RAN_AT, OUTCOME_AT] = [121, 166];
+const SIGNER_BYTES = 65;
+const HEADER_TIME_AT = 129;
+
+/** The ways to forge the verdict of a call that has succeeded with an answer of one byte. */
+export const FORGERIES = {
+  "another answer": (verdict) => flip(verdict, OUTCOME_AT + 5),
+  "other arguments": (verdict) => flip(verdict, OUTCOME_AT - 1),
+  "a refusal": (verdict) => verdict.toSpliced(OUTCOME_AT, 6, 0, 1, 0, 0, 0, 0x78),
+  "an expiry": (verdict) => verdict.toSpliced(RAN_AT, OUTCOME_AT + 6 - RAN_AT, 0),
+  // This also changes the answer, so that a client that accepts it is noticed.
+  "too few signers": (verdict) => [
+    ...flip(verdict, OUTCOME_AT + 5).slice(0, OUTCOME_AT + 6),
+    ...new Array(8).fill(0),
+  ],
+  "one signer twice": (verdict) => {
+    const first = verdict.slice(OUTCOME_AT + 10, OUTCOME_AT + 10 + SIGNER_BYTES);
+    return verdict.toSpliced(OUTCOME_AT + 10 + SIGNER_BYTES, SIGNER_BYTES, ...first);
+  },
+} satisfies Record<string, (verdict: number[]) => number[]>;
+
+const flip = (bytes: number[], at: number) =>
+  bytes.map((byte, place) => byte ^ Number(place === at));
+
+export const forge = (verdict: string, how: keyof typeof FORGERIES): string =>
+  Buffer.from(FORGERIES[how]([...Buffer.from(verdict, "hex")])).toString("hex");
 
 /** Endpoints that follow one plan in every answer. The common cases name them. */
 export function plans(loot: Loot) {
@@ -99,13 +141,13 @@ export function plans(loot: Loot) {
       const result = network[call.method];
       return result ? { result } : call.honest();
     };
-  /** Answers each request for evidence with that of another payment. */
+  /** Calls every id unused, and answers each request for a receipt with another payment's. */
   const misprove: Answerer = (call) => {
     if (call.method === "smt_getReceipt") return { result: { receipt: loot.receipt } };
-    if (call.method === "smt_getSeqProof") return { result: loot.seqProof };
     if (call.method === "smt_getTransaction") return edit(call, { stage: "void" });
-    return call.honest();
+    return editRequests(call, ({ requests }) => requests.fill({ state: "unused" }));
   };
+  const withholding = { error: refuse("overloaded", true, { retry_after_ms: "86400000" }) };
   const denial = (call: Call) =>
     forEach(call, () => ({
       error: refuse(call.method === "smt_submitOperation" ? "seq_used" : "void", false, {
@@ -142,98 +184,73 @@ export function plans(loot: Loot) {
       }));
     },
     /**
-     * Lets a run take effect, and gives each payment the receipt of its neighbour, which has the
+     * Lets a list take effect, and gives each payment the receipt of its neighbour, which has the
      * same signatures.
      */
-    "shifts receipts": async (call) => {
-      if (!call.params.payments) return isSubmission(call) ? denial(call) : misprove(call);
-      const reply = await call.honest();
-      const results = reply.result?.outcomes.flatMap(({ result }: Reply) => result ?? []) ?? [];
-      const receipts = results.map(({ receipt }: { receipt: string }) => receipt);
-      results.forEach(
-        (result: { receipt: string }, at: number) =>
-          (result.receipt = receipts[at + 1] ?? loot.receipt),
-      );
-      return reply;
-    },
+    "shifts receipts": (call) =>
+      editReceipts(call, (items) =>
+        items.forEach((item, at) => (item.receipt = items[at + 1]?.receipt ?? loot.receipt)),
+      ),
     /**
-     * Lets a run take effect, and changes a bit of each receipt's path but the last one's. So the
+     * Lets a list take effect, and changes a bit of each payment's place in its batch. So the
      * signatures are those of a valid receipt.
      */
-    "breaks paths": async (call) => {
-      if (!call.params.payments) return isSubmission(call) ? denial(call) : misprove(call);
-      const reply = await call.honest();
-      for (const [at, { result }] of (reply.result?.outcomes.slice(0, -1) ?? []).entries()) {
-        if (!result?.receipt) continue;
-        const [receipt, payment] = [
-          Buffer.from(result.receipt, "hex"),
-          Buffer.from(call.params.payments[at], "hex"),
-        ];
-        // The index and the number of siblings follow the payment.
-        receipt[receipt.indexOf(payment) + payment.length + 6]! ^= 1;
-        result.receipt = receipt.toString("hex");
-      }
-      return reply;
-    },
-    /** Passes on the payments with the memo `early`, and keeps the others for later. */
-    "passes early ones": async (call) => {
-      const isEarly = (payment: string) => readPayment(payment).memo === "early";
-      if (!call.params.payments)
-        return call.params.payment && !isEarly(call.params.payment)
-          ? { error: refuse("overloaded", true) }
-          : call.honest();
-      const early = call.params.payments.filter(isEarly);
-      const outcomes =
-        early.length > 0
-          ? (await call.honest({ ...call.params, payments: early })).result?.outcomes
-          : [];
-      return forEach(
-        call,
-        (payment) => outcomes?.[early.indexOf(payment)] ?? { error: refuse("overloaded", true) },
-      );
-    },
+    "breaks paths": (call) =>
+      editReceipts(call, (items) => {
+        for (const item of items) {
+          const receipt = Buffer.from(item.receipt, "hex");
+          const { bytes } = signedPaymentOf(receipt);
+          receipt[receipt.indexOf(bytes) + bytes.length]! ^= 1;
+          item.receipt = receipt.toString("hex");
+        }
+      }),
     /**
-     * Lets a run take effect, but answers only for a few payments at once, as a node with a small
-     * limit on replies does.
+     * Lets a list take effect, but sends only a few receipts at once, as a node with a small limit
+     * on replies does.
      */
-    "limits replies": (call) =>
-      call
-        .honest()
-        .then((reply) =>
-          call.params.payments?.length > 20 ? { error: refuse("response_too_large") } : reply,
-        ),
+    "limits replies": async (call) => {
+      const reply = await editRequests(call, ({ requests }) =>
+        requests.forEach(({ receipt }: any, at: number) => {
+          if (receipt && at >= 20) requests[at] = { state: "pending" };
+        }),
+      );
+      return call.params.payments?.length > 20 ? { error: refuse("response_too_large") } : reply;
+    },
     /** Keeps everything for later and says that no node would ever take it. */
     rejects: (call) => (isSubmission(call) ? { error: refuse("amount_zero") } : misprove(call)),
     /** Keeps everything for later and asks for patience. */
-    stalls: (call) =>
+    withholds: (call) => (isSubmission(call) ? withholding : call.honest()),
+    /** Names a seq at which a payment stays behind as a cheque for later. */
+    "runs ahead": (call) =>
       isSubmission(call)
-        ? { error: refuse("overloaded", true, { retry_after_ms: "86400000" }) }
-        : call.honest(),
-    /** Names a seq at which a payment would stay behind as a blank cheque. */
-    "runs ahead": (call) => {
-      if (call.method === "smt_getAccount") return edit(call, { next_seq: "1000000" });
-      return isSubmission(call) ? denial(call) : misprove(call);
-    },
+        ? withholding
+        : editRequests(call, (result) => (result.next_seq = String(Number(result.next_seq) + 1))),
     /**
      * Names the first seq again, so that the receipt of the first payment might pass for a new one.
      */
-    "lags behind": (call) =>
-      call.method === "smt_getAccount" ? edit(call, { next_seq: "0" }) : call.honest(),
+    "lags behind": (call) => editRequests(call, (result) => (result.next_seq = "0")),
     "never credits": (call) =>
-      call.method === "smt_submitTransaction" ? edit(call, { stage: "final" }) : call.honest(),
+      ["smt_submitTransaction", "smt_getTransaction"].includes(call.method)
+        ? edit(call, { stage: "final" })
+        : call.honest(),
     "forgets outcomes": (call) =>
       call.method === "smt_getOutcome" ? { error: refuse("pruned") } : call.honest(),
-    "forgets payments": (call) =>
-      call.method === "smt_getPayerReceipts" ? { error: refuse("pruned") } : call.honest(),
-    /** Skips a seq, so that a search for an idempotency key would miss its payment. */
-    "hides a payment": async (call) => {
-      if (call.method !== "smt_getPayerReceipts") return call.honest();
-      return {
-        result: {
-          receipts: (await call.honest()).result?.receipts.slice(1) ?? [],
-          void: loot.seqProof,
-        },
-      };
+    /** Invites the user to pay again under a new id. */
+    "forgets ids": (call) =>
+      editRequests(call, ({ requests }) => requests.fill({ state: "too_old" })),
+    /** Calls ids unused, as a replica does that remembers more than a quorum. */
+    "refuses old ids": (call) =>
+      isSubmission(call) ? { error: refuse("too_old") } : call.honest(),
+    /** Dates its replies and its headers a year ahead. */
+    "lies about the time": async ({ honest }) => {
+      const [reply, timeUs] = [await honest(), BigInt(Date.now() + 365 * 86_400_000) * 1000n];
+      if (reply.result?.time_us) reply.result.time_us = String(timeUs);
+      if (reply.result?.header) {
+        const header = Buffer.from(reply.result.header, "hex");
+        header.writeBigUInt64LE(timeUs, HEADER_TIME_AT);
+        reply.result.header = header.toString("hex");
+      }
+      return reply;
     },
     "is another network": impersonate(development),
     "is a network of value": impersonate(value),
@@ -273,6 +290,7 @@ const REFUSALS = [
     "wrong_network",
     "unknown_transaction",
   ],
+  ...["id_used", "id_mismatch", "cancelled", "too_old", "bad_id", "no_gas", "refused"],
   ...["behind", "not_yet", "timeout", "rate_limited", "internal", "paid", "closed", "no such kind"],
 ];
 const NO_REPLIES = [
@@ -322,10 +340,9 @@ const PLANS_FOR: Record<string, (keyof ReturnType<typeof plans>)[]> = {
   smt_submitTransaction: ["denies", "pretends", "rejects"],
   smt_submitTransactions: ["denies", "pretends", "rejects", "shifts receipts", "breaks paths"],
   smt_submitOperation: ["denies", "pretends", "rejects"],
-  smt_getAccount: ["runs ahead"],
+  smt_getRequests: ["denies", "runs ahead", "lags behind", "forgets ids", "shifts receipts"],
+  smt_getProof: ["lies about the time"],
   smt_getReceipt: ["denies"],
-  smt_getSeqProof: ["denies"],
-  smt_getPayerReceipts: ["forgets payments", "hides a payment"],
   smt_nodeInfo: ["is another network", "is a network of value", "names another number"],
   smt_getGenesis: [
     "is another network",
@@ -363,10 +380,13 @@ export function liar(loot: Loot, draw: Draw): Answerer {
     refusal,
     ({ honest }) => honest().then(refusal),
     ({ honest, line }) => honest().then(line.cut),
-    (call) =>
-      call.method === "smt_submitTransaction"
-        ? edit(call, { receipt: pick(draw, [loot.foreignReceipt, undefined]) })
-        : damaged(call),
+    async (call) => {
+      if (call.method === "smt_submitTransaction")
+        return edit(call, { receipt: pick(draw, [loot.foreignReceipt, undefined]) });
+      const verdict = call.method === "smt_getVerdict" && (await call.honest()).result?.verdict;
+      const how = pick(draw, Object.keys(FORGERIES) as (keyof typeof FORGERIES)[]);
+      return verdict ? { result: { verdict: forge(verdict, how) } } : damaged(call);
+    },
     // The true answer to an earlier call, such as an old balance or the receipt of the payment
     // before.
     async ({ method, honest }) => {

@@ -6,7 +6,6 @@ import {
   type Address,
   Connection,
   decode,
-  Journal,
   Key,
   type Operation,
   SharedObject,
@@ -51,10 +50,7 @@ after(async () => {
 });
 
 test("payments", { skip }, async () => {
-  const [ann, bob] = [
-    new Wallet(connect(), Key.make(), Journal.inMemory()),
-    new Wallet(connect(), Key.make(), Journal.inMemory()),
-  ];
+  const [ann, bob] = [new Wallet(connect(), Key.make()), new Wallet(connect(), Key.make())];
   await assert.rejects(ann.pay(await bob.address(), 1n), { kind: "insufficient_funds" });
   await ann.faucet(1000n);
   while ((await ann.balance()) < 1000n) await new Promise((wake) => setTimeout(wake, 50));

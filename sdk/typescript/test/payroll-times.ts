@@ -14,16 +14,14 @@ const row = (first: string, ...cells: string[]) =>
 
 const { urls } = await launch("--shards", "1");
 const employ = await employers(resolve("out/payroll-times"), urls[0]!);
-console.log(
-  `Medians of ${ROUNDS} rounds, with idempotency keys and a journal on disk. The ratio's bound is ${BOUND}, and its goal ${GOAL}.`,
-);
+console.log(`Medians of ${ROUNDS} rounds. The ratio's bound is ${BOUND}, and its goal ${GOAL}.`);
 row("language", "one payment", `a list of ${LIST}`, "ratio", "lowest, highest");
 let isMissed = false;
 for (const language of LANGUAGES) {
   const runner = await (await employ(language, urls[0]!)).start(urls);
   const rounds = [];
   for (let round = 0; round < ROUNDS; round++) {
-    // A call does some work for the one before, so each measurement follows a call of its own kind.
+    // Each measurement follows a call of its own kind, which fills the caches.
     await runner.get("time each", payouts(2, `first ${round}`));
     const single = (await runner.get("time each", payouts(SINGLES, `single ${round}`))) / SINGLES;
     await runner.get("time many", payouts(LIST, `second ${round}`));

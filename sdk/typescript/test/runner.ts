@@ -25,6 +25,7 @@ export interface Outcome {
   gives?: any;
   fails?: string;
   message?: string;
+  final?: boolean;
   retryable?: boolean;
   refused?: boolean;
   details?: Record<string, string>;
@@ -82,8 +83,10 @@ export class Runner {
   #errors = "";
   #isKilled = false;
 
-  constructor(language: Language, folder: string) {
-    const [program, ...script] = COMMANDS[language]();
+  /** With `hasNoDisk`, the process cannot write a byte to any file. */
+  constructor(language: Language, folder: string, { hasNoDisk = false } = {}) {
+    const limit = hasNoDisk ? ["sh", "-c", 'ulimit -f 0 && exec "$@"', "sh"] : [];
+    const [program, ...script] = [...limit, ...COMMANDS[language]()];
     const trust = { SSL_CERT_FILE: `${TLS}/ca.pem`, NODE_EXTRA_CA_CERTS: `${TLS}/ca.pem` };
     this.#process = start(script, { cwd: folder, env: { ...env, ...trust } }, program);
     this.#process.stderr!.on("data", (text) => (this.#errors += text));
@@ -103,7 +106,9 @@ export class Runner {
       STEP_MS_MAX,
     );
     const line = await this.#lines.next().finally(() => clearTimeout(watchdog));
-    if (!line.done) return JSON.parse(line.value);
+    // A library whose details are all texts has `signed` as a text too.
+    if (!line.done)
+      return JSON.parse(line.value, (name, value) => (name === "signed" ? String(value) : value));
     await this.#ended;
     if (this.#isKilled) return { fails: "killed" };
     throw new Error(`the runner has ended at ${JSON.stringify(step)}: ${this.#errors}`);

@@ -69,7 +69,7 @@ export async function serve(
 export const refuse = (kind: string, retryable = false, details = {}) => ({
   code: -32003,
   message: kind,
-  data: { kind, retryable, details },
+  data: { kind, retryable, final: !retryable, details },
 });
 
 export const nodeInfo = (time = Date.now()) => ({

@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { isSigned, readHandOver, readHeader } from "../src/committee.js";
-import { addressBytes, Journal, Key, verifyGenesis } from "../src/index.js";
+import { isSigned, readHandOver, readHeader, readSignatures } from "../src/committee.js";
+import { isJubSigned } from "../src/element.js";
+import { addressBytes, Key, verifyGenesis } from "../src/index.js";
 import { digest, signRecord } from "../src/key.js";
 import { PAYMENT_CONTEXT, paymentRecord, readPayment } from "../src/payment.js";
 import { provenAccount, provenConsumer } from "../src/proof.js";
 import { Reader } from "../src/reader.js";
-import { Sender } from "../src/sender.js";
+import { checkedId, idAt, idBytes, idText, idTimeMs } from "../src/request.js";
 import { provenValue } from "../src/trie.js";
-import { Deadline } from "../src/wait.js";
 import { example, genesisOf } from "./genesis.js";
 
 const key = Key.import("01".repeat(32));
@@ -102,13 +102,29 @@ test("exactly the signatures that the node accepts are valid", () => {
   }
 });
 
+test("exactly the BabyJubJub signatures that the circuits accept are valid", () => {
+  const { signatures, verdicts } = vectors("consensus/crypto/vectors/babyjub");
+  for (const { what, public: key, message, signature, valid = true } of [
+    ...signatures,
+    ...verdicts,
+  ])
+    assert.equal(isJubSigned(hexToBytes(signature), BigInt(message), hexToBytes(key)), valid, what);
+});
+
+test("a request id has the time of the example in RFC 9562", () => {
+  const id = checkedId("017F22E2-79B0-7CC3-98C4-DC0C0C07398F");
+  assert.deepEqual([idText(idBytes(id)), idTimeMs(id)], [id, 1_645_557_742_000]);
+  assert.equal(checkedId(idAt(idTimeMs(id))).slice(0, 15), id.slice(0, 15));
+});
+
 test("a payment has the bytes of the worked example", async () => {
+  const { requestId = "00".repeat(16) } = readPayment(new Reader(bytes("signed payment")));
   const record = paymentRecord(
     7,
     key.publicKey,
     0n,
     { payee: addressBytes(PAYEE), amount: 1000n, memo: utf8ToBytes("tea") },
-    new Uint8Array(8),
+    requestId,
   );
   assert.equal(
     bytesToHex(await signRecord(key, PAYMENT_CONTEXT, record)),
@@ -129,6 +145,7 @@ test("the receipt of the worked example holds, and none with a flipped bit does"
   };
   assert.deepEqual(verifyReceipt(receipt), {
     id: example("id"),
+    requestId: "01a2ce8b-d400-7123-8456-789abcdef012",
     ...terms,
     epoch: 5n,
     receipt,
@@ -171,17 +188,10 @@ test("receipts of three committees hold with their hand-overs, and none with a f
     () => verifyReceipt(listing(first.slice(0, -384) + second.slice(-3 * 384, -2 * 384))),
     /other members/,
   );
-  const signatures = (receipt.indexOf(first) + first.length) / 2 - (4 + 3 * 192) - 2 * 129;
   for (let at = receipt.indexOf(first) / 2 - 4; at < listing(first).length / 2; at += 7) {
-    const isJub = at >= signatures && at < signatures + 2 * 129 && (at - signatures) % 129 > 64;
     const flipped = hexToBytes(listing(first));
     flipped[at]! ^= 1 << (at & 7);
-    if (!isJub)
-      assert.throws(
-        () => verifyReceipt(bytesToHex(flipped)),
-        { kind: "bad_receipt" },
-        `byte ${at}`,
-      );
+    assert.throws(() => verifyReceipt(bytesToHex(flipped)), { kind: "bad_receipt" }, `byte ${at}`);
   }
 });
 
@@ -205,10 +215,7 @@ test("a header needs a quorum, and one of a committee that has closed is not bel
   const reader = new Reader(hexToBytes(records.header.certified));
   const header = readHeader(reader);
   reader.take(4);
-  const signatures = reader.list(3, () => ({
-    replica: reader.number(1),
-    signature: reader.take(128).subarray(0, 64),
-  }));
+  const signatures = readSignatures(reader);
   const network = ofRecords();
   const succession = network.succession(0);
   succession.certify(header, signatures);
@@ -218,38 +225,14 @@ test("a header needs a quorum, and one of a committee that has closed is not bel
     () => succession.certify({ ...header, digest: header.stateRoot }, signatures),
     /has not signed/,
   );
+  const swapped = signatures.map((one, at) => ({ ...one, jub: signatures[1 - at]!.jub }));
+  assert.throws(() => succession.certify(header, swapped), /for the circuits/);
   assert.throws(() => network.succession(1).certify(header, signatures), /another committee/);
 
   const closing = readHandOver(new Reader(hexToBytes(records.seats.hand_overs[0])));
   succession.follow([closing]);
   succession.certify(closing.header, closing.signatures);
   assert.throws(() => succession.certify(header, signatures), /closed since/);
-});
-
-test("a hand-over that one wallet has verified protects the next one with that journal", async () => {
-  const receipt: string = records.seats.receipts[1].bytes;
-  const reader = new Reader(hexToBytes(receipt));
-  reader.take(5 + 109);
-  const payment = readPayment(reader);
-  const replies: Record<string, object> = {
-    smt_submitTransaction: { receipt },
-    smt_getAccount: { balance: "1", next_seq: "9" },
-    smt_getProof: { header: records.header.bytes, signatures: [], proof: "" },
-  };
-  const once = {
-    call: async (method: string) => replies[method],
-    repeat: (attempt: () => unknown) => attempt(),
-  };
-  const sender = (journal: Journal) =>
-    new Sender(once as any, ofRecords(), payment.payerKey, journal);
-  const [journal, deadline] = [Journal.inMemory(), new Deadline()];
-  await assert.rejects(sender(journal).prepare(undefined, deadline), /not a quorum/);
-  assert.equal(
-    (await sender(journal).settle([{ number: 0, place: 0, count: 1, payment }], [], deadline))
-      .cause,
-    undefined,
-  );
-  await assert.rejects(sender(journal).prepare(undefined, deadline), /closed since/);
 });
 
 test("every trie proof of the vectors shows its value or its absence", () => {

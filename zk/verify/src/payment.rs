@@ -18,7 +18,7 @@
 //!
 //! A signed payment consists of the network (u32), the payer's key (32), the seq (u64), the payee
 //! (32), the amount (u64), the memo (length u32, then at most 64 bytes unless it is a call), the
-//! field `after` (u64) and the signature (64). Numbers are little endian.
+//! request id (16) and the signature (64). Numbers are little endian.
 
 use crate::path_error::PathError;
 use crate::read::{Malformed, Rest, hash};
@@ -51,7 +51,7 @@ pub struct Payment {
     pub seq: u64,
     /// Address of the payee.
     pub payee: [u8; 32],
-    /// The amount, in base units.
+    /// The amount, in base units. It is 0 if the payment cancels or revokes a request id.
     pub amount: u64,
     /// The epoch of the payer's shard that contains the payment.
     pub epoch: u64,
@@ -76,15 +76,19 @@ impl Payment {
         if memo.len() > MEMO_MAX && !(memo.starts_with(&[0xff]) && is_object(&payee)) {
             return Err(Malformed("a memo is too long").into());
         }
-        // Skip the field `after`. It is needed here only as part of the signed bytes.
-        rest.u64()?;
+        // The request id is needed here only as part of the signed bytes.
+        rest.array::<16>()?;
         let id = hash(PAYMENT, &[rest.since(start)]);
         if network != state.header.network || !is_signed(&key, &id, &rest.array()?) {
             return Err(PathError::Signature);
         }
         let payer = hash(ADDRESS, &[&key]);
-        if amount == 0 || payee == payer {
-            return Err(Malformed("a payment of nothing, or to its payer").into());
+        // A payment of 0 to oneself cancels or revokes a request id. It takes a seq and a fee, so
+        // an audit has to include it.
+        if (amount == 0) != (payee == payer) {
+            return Err(
+                Malformed("a payment of nothing to another, or of money to its payer").into()
+            );
         }
         if !state.contains(&payer) {
             return Err(PathError::Shard);

@@ -22,6 +22,7 @@ use super::budgets;
 use super::live::LiveObjects;
 use super::map::PAGE_BYTES;
 use super::pinned::Pinned;
+use super::requests::{self, UsedId};
 use super::room::Room;
 use super::runs::{Lent, Run, Runs};
 use super::size::row_cost;
@@ -79,8 +80,8 @@ pub(crate) struct Settlement {
     changed: Vec<Row>,
     /// The extra memory needed to keep the previous cut as well as this cut, in bytes.
     replaced: u64,
-    /// The rows of the payments and messages that the cut delivers to objects. These are the only
-    /// changes that the live state does not have yet.
+    /// The rows of the payments and messages that the cut delivers to objects, and those about its
+    /// request ids. These are the only changes that the live state does not have yet.
     arrivals: Changes,
     /// One hash for each of the cut's operations. It is the key under which the shard's history
     /// records the operation and its outcome.
@@ -334,6 +335,22 @@ impl Objects {
             operations,
             ..Settlement::default()
         }
+    }
+
+    /// Returns the changes by which a cut with the time `cut_us` records its request ids.
+    pub(crate) fn record_ids(&self, cut_us: u64, used: impl Iterator<Item = UsedId>) -> Changes {
+        requests::record(self.newest(), cut_us, used)
+    }
+
+    /// Returns the latest time among the request ids in all cuts, and apart from that the ids that
+    /// are dated after the newest cut.
+    pub(crate) fn request_ids(&self) -> (u64, impl Iterator<Item = UsedId>) {
+        (requests::time_us(self.newest(), &requests::newest_key()), requests::ahead(self.newest()))
+    }
+
+    /// Returns the time at which the previous network stopped, or 0 if there was none.
+    pub(crate) fn restarted_us(&self) -> u64 {
+        requests::time_us(self.newest(), &requests::restarted_key())
     }
 
     /// Returns how much of the byte budget has been used by log entries that are in no cut yet.

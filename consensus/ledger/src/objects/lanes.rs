@@ -23,7 +23,7 @@ use super::state::{Bytes, Changes, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::log::MAX_ENTRY_ITEMS;
-use smt_types::{Canonical, LaneId, Operation, Seq};
+use smt_types::{Address, Canonical, LaneId, Operation, Seq};
 
 /// The maximum number of expired lanes that one log entry deletes. This is twice as many as an
 /// entry can create, so deletion keeps up.
@@ -42,7 +42,12 @@ pub(super) struct Row {
     pub(super) until_us: u64,
 }
 
-/// Returns the key of a lane's row. `lane` is an encoded [`LaneId`].
+/// Encodes a lane for its keys. The payer of gas is left out, because it has no seqs of its own.
+fn encode(lane: &LaneId) -> Vec<u8> {
+    (lane.object, lane.caller, lane.lane).to_bytes()
+}
+
+/// Returns the key of a lane's row. `lane` is the result of [`encode`].
 fn row_key(lane: &[u8]) -> Bytes {
     ledger_key(b'l', &[lane])
 }
@@ -52,6 +57,17 @@ fn index_key(until_us: u64, lane: &[u8]) -> Bytes {
     ledger_key(b'x', &[&until_us.to_be_bytes(), lane])
 }
 
+/// Returns the object whose lane a key belongs to, or `None` if it is no key of a lane. `key` is
+/// what follows the all-zero address.
+pub(super) fn object_of(key: &[u8]) -> Option<Address> {
+    let lane = match key.split_first()? {
+        (b'l', lane) => lane,
+        (b'x', rest) => rest.get(size_of::<u64>()..)?,
+        _ => return None,
+    };
+    lane.first_chunk().copied().map(Address)
+}
+
 /// Reads a lane's row, even if it has expired.
 fn stored(states: &States, lane: &[u8]) -> Option<Row> {
     decode(states.get(&row_key(lane))?)
@@ -59,13 +75,13 @@ fn stored(states: &States, lane: &[u8]) -> Option<Row> {
 
 /// Returns a lane's row, unless it has expired at `time_us`.
 pub(super) fn row(states: &States, lane: &LaneId, time_us: u64) -> Option<Row> {
-    stored(states, &lane.to_bytes()).filter(|row| row.until_us > time_us)
+    stored(states, &encode(lane)).filter(|row| row.until_us > time_us)
 }
 
 /// Returns the changes that mark an operation's seq as used. Returns `None` if the operation is not
 /// valid at `time_us` because of its expiry time, or is not the next one in its lane.
 pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> Option<Changes> {
-    let lane = operation.lane_id().to_bytes();
+    let lane = encode(&operation.lane_id());
     let old = stored(states, &lane);
     let before = old.filter(|row| row.until_us > time_us).unwrap_or_default();
     // `planted` is true only in tests that inject a bug on purpose.

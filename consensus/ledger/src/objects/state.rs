@@ -13,7 +13,7 @@
 //! | all-zero address ‖ letter ‖ further parts | the ledger's own rows |
 //!
 //! The ledger's own rows hold the balances and queues of all objects (`queue.rs`), quotas
-//! (`size.rs`), gas (`gas.rs`) and lanes (`lanes.rs`).
+//! (`size.rs`), gas (`gas.rs`), lanes (`lanes.rs`) and request ids (`requests.rs`).
 
 use super::map::{Map, Row};
 use smallvec::SmallVec;

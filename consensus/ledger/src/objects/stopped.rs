@@ -3,8 +3,9 @@
 //!
 //! The objects' state consists of *rows*, which are key-value pairs. Most rows are copied to the
 //! child that contains their object. Rows that can be derived from others, such as storage usages
-//! and the order of the queues, are not copied but computed again. Rows that are tied to the old
-//! network's time or signatures, such as lanes, budgets and records of recent gas use, are dropped.
+//! and the order of the queues, are not copied but computed again. Budgets and records of recent
+//! gas use are dropped. Lanes are kept, because a call that is repeated with its request id has the
+//! same lane in the new network.
 //!
 //! A *holder* is a key or an object that has a storage quota or gas. The registry's balance holds
 //! the *deposits* that were paid for quotas, and the money that was paid for unspent gas. So that
@@ -14,11 +15,13 @@ use super::charges;
 use super::creation::no_owner;
 use super::gas::{self, Debt, Gas};
 use super::instance::{Instance, TABLE_PROGRAM};
+use super::lanes;
 use super::live::{LiveObjects, built_in, registry_of};
 use super::queue;
 use super::records;
+use super::requests::{self, UsedId};
 use super::size::{self, Quota, Storage, Usage};
-use super::state::{Bytes, Changes, MEMBERS, StateEntry, States, full_key, ledger_key};
+use super::state::{Bytes, Changes, MEMBERS, StateEntry, States, apply, full_key, ledger_key};
 use crate::ShardLedger;
 use smt_consensus::ports::Ran;
 use smt_types::credit::Credit;
@@ -97,6 +100,20 @@ impl Stopped {
         }
     }
 
+    /// Records the request ids of payments that were made after the shard's last header.
+    pub fn record_ids(&mut self, used: impl Iterator<Item = UsedId>) {
+        let changes = requests::record(&self.live.states, self.cut_us, used);
+        apply(&mut self.live.states, changes);
+    }
+
+    /// Makes the new network refuse all request ids up to `time_us`, because a payment whose id is
+    /// unknown may have used one of them.
+    pub fn refuse_ids_until(&mut self, time_us: u64) {
+        let key = requests::newest_key();
+        let newest_us = time_us.max(requests::time_us(&self.live.states, &key));
+        self.live.states.set(&key, Some(&newest_us.to_bytes().into()));
+    }
+
     /// Divides the objects among this shard's children at `level`. `limits` are those of the new
     /// genesis. `waiting` has the messages and replies that each new shard delivers first.
     ///
@@ -128,6 +145,12 @@ impl Stopped {
         // its predecessor stopped.
         let paused_us =
             queue::paused_us(&self.live.states).unwrap_or(self.live.time_us().max(self.cut_us));
+        for (id, payer, payment) in requests::ahead(&self.live.states) {
+            let (key, row) = (requests::ahead_key(&id, &payer), Some(payment.to_bytes().into()));
+            children.entry(payer.shard(level)).or_default().insert(key, row);
+        }
+        let [newest_us, restarted_us] = [requests::newest_key(), requests::restarted_key()]
+            .map(|key| requests::time_us(&self.live.states, &key));
         let mut undistributed = self.live.balance(&self.live.registry);
         let mut inheritances = Vec::new();
         // Handle the first child last, because its registry gets all the money that is left after
@@ -140,7 +163,12 @@ impl Stopped {
                 0,
                 waiting.get(&shard).map_or(&[], Vec::as_slice),
             ));
-            changes.insert(queue::paused_key(), Some(paused_us.to_bytes().into()));
+            let times = [
+                (queue::paused_key(), paused_us),
+                (requests::newest_key(), newest_us),
+                (requests::restarted_key(), restarted_us.max(paused_us)),
+            ];
+            changes.extend(times.map(|(key, time_us)| (key, Some(time_us.to_bytes().into()))));
             let mut states = build_states(shard, limits, changes);
             let held = if children.is_empty() {
                 undistributed
@@ -198,6 +226,8 @@ impl Stopped {
         } else if full == &*gas::fraction_key() {
             // This row has the rounding remainder of the gas fees.
             put(first_child, full, Some(value.into()));
+        } else if let Some(object) = lanes::object_of(key) {
+            put(object.shard(level), full, Some(value.into()));
         } else if let Some((kind, rest)) = key.split_first()
             && let Some((holder, _)) = split_address(rest)
         {

@@ -26,7 +26,9 @@ use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
+use crate::planted::{Bug, planted};
 use crate::ports::{Ledger, Reader};
+use crate::requests::Spent;
 use crate::timeouts::Wait;
 use crate::verify::verified::{BatchPayments, Submission, Verified};
 use crate::{invariant, pacing, stored};
@@ -34,8 +36,9 @@ use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
 use smt_types::vote::{Vote, VotePart};
 use smt_types::{
-    Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, SignedPayment, Slot,
+    Address, BatchNumber, Bounded, Digest, Payment, PaymentId, ReplicaIndex, SignedPayment, Slot,
 };
+use std::collections::BTreeSet;
 
 /// The maximum number of times that a batch or its certificate is retransmitted to replicas that
 /// have not answered. After that, those replicas get the batch's payments with the cut.
@@ -120,7 +123,6 @@ impl Certify {
         if home != cx.me().shard {
             return Err(Reject::WrongShard { home, here: cx.me().shard });
         }
-        // Refuse an amount of 0, a payment to oneself, and a memo that is too long.
         body.check_form(&slot.payer)?;
         let live = cx.ledger.account(&slot.payer).ok_or(Reject::UnknownAccount)?;
         if slot.seq < live.next_seq {
@@ -129,6 +131,9 @@ impl Certify {
         let ahead = cx.id.params.hold_per_payer;
         if slot.seq.0.saturating_sub(live.next_seq.0) > ahead {
             return Err(Reject::SeqTooHigh { got: slot.seq, next: live.next_seq, ahead });
+        }
+        if let Some(reject) = self.spent_id(cx, body, id, &slot) {
+            return Err(reject);
         }
         let queued = self.mempool.get(&slot).map(|pending| pending.id);
         let other = queued.or_else(|| self.slots.get(&slot).and_then(|e| e.certified.or(e.lock)));
@@ -150,6 +155,26 @@ impl Certify {
         Ok(())
     }
 
+    /// Returns why a payment at an unused seq cannot get our vote, or a quorum, because of its
+    /// request id.
+    fn spent_id(
+        &self,
+        cx: &Cx<'_>,
+        payment: &Payment,
+        id: &PaymentId,
+        slot: &Slot,
+    ) -> Option<Reject> {
+        // Believe our peers' refusals only for a while. An id that they had applied may have been
+        // voided since, and a liar may have been among them.
+        let is_recent = |at: &u64| cx.now.saturating_sub(*at) < cx.id.params.expire_us;
+        let refused = self.locks.refused_at(&slot.payer, id).filter(is_recent);
+        let own = self.index.requests.refuses(cx, &slot.payer, payment);
+        Some(match own.or(refused.map(|_| Spent::TooOld))? {
+            Spent::By(by) => Reject::IdUsed { id: payment.request, by },
+            Spent::TooOld => Reject::IdTooOld { id: payment.request },
+        })
+    }
+
     /// Puts an admitted payment into the mempool. It is not batched before `not_before`.
     pub(super) fn enqueue(
         &mut self,
@@ -159,7 +184,9 @@ impl Certify {
         slot: Slot,
         not_before: u64,
     ) {
-        let pending = Pending { payment, id, since: cx.now, not_before, tries: 0, in_batch: false };
+        let (since, refused_by) = (cx.now, BTreeSet::new());
+        let pending =
+            Pending { payment, id, since, not_before, tries: 0, in_batch: false, refused_by };
         let wait = cx.id.params.hold_us;
         // One timer serves the first checks of all payments. It is armed already if any payment
         // awaits that check.
@@ -294,6 +321,7 @@ impl Certify {
         let live = cx.ledger.account(&payer).unwrap_or_default();
         let (mut next, mut left) = (live.next_seq, live.balance);
         let full = batch.len().saturating_add(room);
+        let mut taken = BTreeSet::new();
         loop {
             let slot = Slot { payer, seq: next };
             // A slot is forked if two payments are certified there, and frozen while a cut is
@@ -311,6 +339,20 @@ impl Certify {
             let (Some(rest), Some(after)) = (rest, next.next()) else { break };
             if batch.len() >= full {
                 return true;
+            }
+            // No voter would accept a second payment with one id, so it would fill the batch for
+            // free. An id that was used before the payment arrived has been checked by `admit`.
+            let (id, used) = (pending.payment.payment.request, pending.payment.payment.used_id());
+            let is_repeated =
+                !id.is_nil() && (taken.contains(&id.revoked()) || !taken.insert(used));
+            match self.index.requests.recent_use(&payer, used) {
+                Some(by) => {
+                    self.give_up(cx, &slot, Reject::IdUsed { id, by });
+                    self.line_up(cx, payer);
+                    break;
+                }
+                None if is_repeated && !planted(Bug::IgnoreIdsInBatch) => break,
+                None => {}
             }
             pending.in_batch = true;
             batch.push((pending.payment.clone(), pending.id, slot));
@@ -410,7 +452,10 @@ impl Certify {
         }
         for (index, refusal) in advice {
             let item = self.batches.get(&digest).and_then(|state| state.item(index));
-            let Some((_, _, slot)) = item else { continue };
+            let Some((_, id, slot)) = item else { continue };
+            if refusal == VoteRefusal::SpentId {
+                self.note_spent_id(cx, voter, slot, id);
+            }
             // Accept a conflicting payment only for the refused slot. Without this check, a voter
             // could make us remember any number of other slots.
             if let VoteRefusal::Locked(other) = refusal
@@ -432,6 +477,28 @@ impl Certify {
             self.return_uncertified(cx, &digest);
         }
         true
+    }
+
+    /// Records that `voter` has refused a payment because of its request id. Once the other voters
+    /// are too few for a quorum, gives the payment up.
+    fn note_spent_id(&mut self, cx: &mut Cx<'_>, voter: ReplicaIndex, slot: Slot, id: PaymentId) {
+        let Some(pending) = self.mempool.get_mut(&slot).filter(|pending| pending.id == id) else {
+            return;
+        };
+        let payment = pending.payment.payment.clone();
+        // Only a liar refuses the nil id.
+        if payment.request.is_nil() {
+            return;
+        }
+        pending.refused_by.insert(voter);
+        let committee = &cx.id.committee;
+        if committee.size().saturating_sub(pending.refused_by.len()) >= committee.quorum() {
+            return;
+        }
+        self.stop_retrying_if_refused(cx, slot);
+        let reject = self.spent_id(cx, &payment, &id, &slot);
+        self.give_up(cx, &slot, reject.unwrap_or(Reject::IdTooOld { id: payment.request }));
+        self.line_up(cx, slot.payer);
     }
 
     /// After `voter` has answered one of our batches, sends the certificate to the replicas that
@@ -587,6 +654,8 @@ impl Certify {
         };
         match reject {
             Some(reject) => {
+                // A single refusal can keep a payment from its quorum while another voter is down.
+                self.stop_retrying_if_refused(cx, slot);
                 self.give_up(cx, &slot, reject);
                 self.line_up(cx, slot.payer);
             }

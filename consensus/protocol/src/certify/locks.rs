@@ -42,6 +42,10 @@ pub(crate) struct Locks {
     /// distance from it is the number of payments that have succeeded since. It is reset when a cut
     /// voids a slot of the payer.
     awake: BTreeMap<Address, Seq>,
+    /// The locked payments that have missed their quorum because voters refuse their request ids,
+    /// each with its seq and the time at which we gave it up. Retrying them is useless, so their
+    /// locks wait until the payer submits a payment for the slot.
+    refused: BTreeMap<Address, (Seq, PaymentId, u64)>,
 }
 
 impl Locks {
@@ -93,6 +97,11 @@ impl Locks {
         if let Some(since) = self.awake.get_mut(payer) {
             *since = next;
         }
+    }
+
+    /// Returns when we gave a locked payment up because voters refuse its request id, if we did.
+    pub(super) fn refused_at(&self, payer: &Address, id: &PaymentId) -> Option<u64> {
+        self.refused.get(payer).filter(|(_, refused, _)| refused == id).map(|(.., at)| *at)
     }
 
     /// Marks a payer as awake, so that the next relock timer retries its locked payments.
@@ -173,6 +182,9 @@ impl Certify {
     /// `since` is the payer's value in `Locks::awake`.
     fn retry_locked(&mut self, cx: &mut Cx<'_>, payer: Address, since: Seq) -> bool {
         let live = cx.ledger.account(&payer).unwrap_or_default();
+        if self.locks.refused.get(&payer).is_some_and(|(seq, ..)| *seq < live.next_seq) {
+            self.locks.refused.remove(&payer);
+        }
         // In two cases the payer stays awake even if none of its payments is ready:
         //
         // - The store has a lock on a slot that this replica has applied. We must come back after
@@ -195,6 +207,13 @@ impl Certify {
             else {
                 break;
             };
+            // An account is gone if a cut has voided the payment that created it.
+            if self.locks.refused_at(&payer, &id).is_some()
+                || self.index.requests.refuses(cx, &payer, &payment.payment).is_some()
+                || cx.ledger.account(&payer).is_none()
+            {
+                break;
+            }
             (left, stays_awake) = (rest, true);
             // `admit` runs the mempool's usual checks. The time 0 lets the payment be batched at
             // once.
@@ -209,6 +228,19 @@ impl Certify {
             }
         }
         stays_awake
+    }
+
+    /// Stops retrying our lock at `slot` if a voter has refused the request id of its payment. Call
+    /// it before that payment is given up.
+    pub(super) fn stop_retrying_if_refused(&mut self, cx: &mut Cx<'_>, slot: Slot) {
+        let refused = self.mempool.get(&slot).filter(|pending| !pending.refused_by.is_empty());
+        if let Some(pending) = refused
+            && self.locked_payment(cx.reader, &slot).is_some_and(|(_, id)| id == pending.id)
+        {
+            self.locks.refused.insert(slot.payer, (slot.seq, pending.id, cx.now));
+            // The relock timer drops the record once the payer's seq has moved on.
+            self.locks.wake(cx, slot.payer);
+        }
     }
 
     /// Returns the runs for a report that lists the slots `contested`: how many consecutive seqs

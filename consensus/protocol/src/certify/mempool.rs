@@ -17,8 +17,8 @@ use crate::planted::{Bug, planted};
 use crate::table::Table;
 use crate::timeouts::{RoundTrip, Wait};
 use smallvec::SmallVec;
-use smt_types::{Address, Amount, PaymentId, Seq, SignedPayment, Slot};
-use std::collections::VecDeque;
+use smt_types::{Address, Amount, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot};
+use std::collections::{BTreeSet, VecDeque};
 
 /// A payment in the mempool.
 #[derive(Clone, Debug)]
@@ -33,6 +33,8 @@ pub(crate) struct Pending {
     pub(crate) tries: u32,
     /// Whether the payment is in one of our batches that is still collecting votes.
     pub(crate) in_batch: bool,
+    /// The voters that have refused the payment because of its request id.
+    pub(crate) refused_by: BTreeSet<ReplicaIndex>,
 }
 
 /// The state of a payer that determines its funded run.
@@ -375,7 +377,12 @@ mod tests {
             let (slot, id) = (body.slot(), body.id());
             let payment = SignedPayment { payment: body, signature: smt_types::Signature([0; 64]) };
             let (since, not_before, tries, in_batch) = (now, 0, 0, false);
-            mempool.insert(slot, Pending { payment, id, since, not_before, tries, in_batch }, 0);
+            let refused_by = BTreeSet::new();
+            mempool.insert(
+                slot,
+                Pending { payment, id, since, not_before, tries, in_batch, refused_by },
+                0,
+            );
         }
         mempool.update_run(key.public().address(), funds(0, if held { 0 } else { 1 << 20 }), MAX);
     }

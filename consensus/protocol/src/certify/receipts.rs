@@ -34,7 +34,8 @@ impl Certify {
     /// Resets the state for the next committee, whose first epoch is `open_epoch`. The mempool, its
     /// timer and the index of past payments are kept. Everything else is rebuilt from the store.
     pub(crate) fn begin_committee(&mut self, cx: &mut Cx<'_>, open_epoch: Epoch) {
-        let Certify { mempool, index, flush_at, .. } = std::mem::take(self);
+        let Certify { mempool, mut index, flush_at, .. } = std::mem::take(self);
+        index.requests.undo(|_| true);
         *self = Certify { mempool, index, flush_at, open_epoch, ..Certify::default() };
         self.restore(cx);
     }

@@ -225,6 +225,7 @@ impl Certify {
             }
             Err(ApplyError::Seq { .. }) => return false,
         }
+        self.index.requests.add_applied(&payer, payment.payment.used_id(), id);
         // This marks each live batch with the payment as needing a new applied record.
         self.mark_applied(&slot, id);
         self.remove_from_mempool(cx, &slot, &id);

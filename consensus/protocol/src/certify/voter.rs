@@ -30,7 +30,9 @@ use smt_types::batch::{Batch, BatchHeader};
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::message::{Message, NodeId, VoteRefusal};
 use smt_types::vote::Vote;
-use smt_types::{Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, Seq, Signature};
+use smt_types::{
+    Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, RequestId, Seq, Signature,
+};
 
 /// What a replica does with a batch that it has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -408,14 +410,28 @@ impl Certify {
         // been accepted so far.
         let mut runs: Table<Address, (Seq, Amount)> = Table::new();
         runs.reserve(state.slots.len());
+        // The request ids of those payments.
+        let mut accepted: Table<(Address, RequestId), ()> = Table::new();
+        accepted.reserve(state.slots.len());
         for index in 0..state.count() {
             let Some((payment, id, slot)) = state.item(index) else { continue };
             let before = runs.get(&slot.payer).copied().unwrap_or_else(|| {
                 let live = cx.ledger.account(&slot.payer).unwrap_or_default();
                 (live.next_seq, live.balance)
             });
-            match self.judge_payment(cx, Known { slot, id, payment: &payment.payment }, before) {
+            let payment = &payment.payment;
+            let used = payment.used_id();
+            // Never vote for a payer's second payment with one id (rule "once" in protocol.md).
+            let is_spent = || {
+                [used, used.revoked()].iter().any(|id| accepted.contains_key(&(slot.payer, *id)))
+                    || self.index.requests.refuses(cx, &slot.payer, payment).is_some()
+            };
+            match self.judge_payment(cx, Known { slot, id, payment }, before) {
+                Ok(_) if is_spent() => advice.push((index, VoteRefusal::SpentId)),
                 Ok(after) => {
+                    if !used.is_nil() && !planted(Bug::IgnoreIdsInBatch) {
+                        accepted.insert((slot.payer, used), ());
+                    }
                     runs.insert(slot.payer, after);
                     bits.set(index);
                 }
@@ -426,6 +442,8 @@ impl Certify {
     }
 
     /// Decides whether this replica accepts one payment, given its payer's next seq and balance.
+    /// The caller checks the request id.
+    ///
     /// Returns the seq and balance after the payment, or the reason for refusing it. `VoteRefusal`
     /// has no variant for a payment that could never be valid, so such a payment is refused as
     /// `Frozen`.
@@ -479,6 +497,11 @@ impl Certify {
         }
         if payment.check_form(&slot.payer).is_err() {
             return Err(VoteRefusal::Frozen);
+        }
+        // Without fees, a key that has no account could afford a cancellation. No cut could free
+        // its lock, because only the slots of accounts can be contested.
+        if payment.amount == Amount::ZERO && cx.ledger.account(&slot.payer).is_none() {
+            return Err(VoteRefusal::Unfunded);
         }
         let rest = balance.after_paying(payment.amount, network.limits.fee());
         next.next().zip(rest).ok_or(VoteRefusal::Unfunded)

@@ -16,10 +16,10 @@ use super::{OPEN_HEADERS_MAX, OpenHeader};
 use crate::certify::{Certify, Position, SlotState};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
-use crate::index::{JoinedPayment, UnindexedCut};
+use crate::index::UnindexedCut;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
-use crate::ports::{Arrivals, Column, Joined, Known};
+use crate::ports::{Arrivals, Column, Joined, JoinedPayment, Known};
 use crate::table::PREFETCH_MAX;
 use crate::{invariant, stored};
 use smt_types::cut::{Decision, Phase};
@@ -65,15 +65,15 @@ impl<'a> Named<'a> {
         named
     }
 
-    /// Adds the payee and the position, which the index needs, to a payment that the ledger has
-    /// included in the cut.
+    /// Adds the fields that the index needs to a payment that the ledger has included in the cut.
     fn joined(&self, joined: &Joined) -> Option<JoinedPayment> {
         let index = usize::try_from(joined.index).ok()?;
-        let payee = self.payments.get(index)?.payment.payee;
+        let payment = self.payments.get(index)?.payment;
         Some(JoinedPayment {
             slot: joined.slot,
             id: joined.id,
-            payee,
+            payee: payment.payee,
+            request: payment.used_id(),
             position: *self.positions.get(index)?,
         })
     }

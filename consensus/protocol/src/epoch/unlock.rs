@@ -54,7 +54,16 @@ pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, Paymen
         let run = reports.iter().map(|report| report.run_behind(&slot)).max().unwrap_or(0);
         [slot].into_iter().chain(slot.following().take(run.into())).take(room)
     };
-    firsts.into_iter().flat_map(with_run).collect()
+    let mut voids: Vec<Slot> = firsts.into_iter().flat_map(with_run).collect();
+    if planted(Bug::VoidBehindKeptSlot) {
+        let kept = reports.iter().flat_map(|report| report.contested.iter());
+        let behind = kept.filter(|slot| taken.contains_key(slot));
+        voids.extend(
+            behind.filter_map(|slot| slot.following().find(|next| !taken.contains_key(next))),
+        );
+        voids = BTreeSet::from_iter(voids).into_iter().collect();
+    }
+    voids
 }
 
 impl Certify {
@@ -81,6 +90,10 @@ impl Certify {
     ) {
         for slot in std::mem::take(&mut self.frozen) {
             self.queue_for_apply(slot.payer);
+        }
+        if !displaced.is_empty() {
+            let undone: BTreeSet<&PaymentId> = displaced.iter().map(|(_, id)| id).collect();
+            self.index.requests.undo(|id| undone.contains(id));
         }
         for (slot, id) in displaced {
             if self.is_final(slot, id) {

@@ -457,9 +457,11 @@ impl Order {
                 continue;
             };
             let next = operation.seq.next().unwrap_or(operation.seq);
-            for waiting in
-                self.mempool.remove_up_to(cx.now, &key, operation.seq, cx.ledger.lane(&key))
-            {
+            // The seq is used for both payers of gas, so the sequencer owes neither another entry.
+            let state = cx.ledger.lane(&key);
+            let removed = [key, key.twin()]
+                .map(|key| self.mempool.remove_up_to(cx.now, &key, operation.seq, state));
+            for waiting in removed.into_iter().flatten() {
                 let done = if waiting.id == id {
                     Ok(Done { id, ordinal, outcome: outcome.clone() })
                 } else {

@@ -1,12 +1,13 @@
 //! The stored records of the log: its entries, their votes, and the outcomes of their items.
 
-use super::{decision, delete, get, log_key, number_of, object_log_key, rows, scan};
+use super::{decision, delete, get, log_key, number_of, object_log_key, put, rows, scan};
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader, Write};
 use smt_types::log::{Entry, Item, LogCertificate, LogVote};
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::operation::{Notes, Outcome};
-use smt_types::{Address, Canonical, Epoch, OperationId};
+use smt_types::verdict::CallId;
+use smt_types::{Address, Canonical, Digest, Domain, Epoch, OperationId, Seq, hash};
 
 /// Returns all entries of a term from a position on.
 pub fn entries_from(
@@ -87,6 +88,40 @@ pub fn notes(reader: &dyn Reader, id: &OperationId) -> Notes {
 /// its outcome.
 pub(crate) fn notes_key(id: &OperationId) -> Vec<u8> {
     [&id.0.0[..], &[1]].concat()
+}
+
+/// Returns the id, the method and the hash of the arguments of the attempt of `call` that has run.
+pub(crate) fn first_attempt(
+    reader: &dyn Reader,
+    call: &CallId,
+) -> Option<(OperationId, u32, Digest)> {
+    get(reader, Column::Outcome, &call_key(call))
+}
+
+/// Returns the write by which [`first_attempt`] finds an item that has run, if that item is the
+/// first operation of its lane.
+pub(crate) fn put_first_attempt(item: &Item, id: OperationId) -> Option<Write> {
+    let operation = &item.signed().filter(|signed| signed.operation.seq == Seq(0))?.operation;
+    let attempt = (id, operation.method, hash::hash(Domain::Arguments, &operation.arguments));
+    Some(put(Column::Outcome, call_key(&CallId::of(operation)), &attempt))
+}
+
+/// Returns the writes that delete the outcomes of an entry's operations, with all rows that belong
+/// to them. Also returns the size of their answers, in bytes.
+pub(crate) fn delete_outcomes(reader: &dyn Reader, entry: &Entry) -> (Vec<Write>, usize) {
+    let (mut keys, mut bytes) = (Vec::new(), 0usize);
+    for (ordinal, item) in entry.numbered() {
+        let Some((id, outcome)) = outcome_at(reader, ordinal, item) else { continue };
+        bytes = bytes.saturating_add(outcome.map_or(0, |answer| answer.len()));
+        keys.extend([id.0.0.to_vec(), notes_key(&id)]);
+        keys.extend(put_first_attempt(item, id).map(|row| row.key));
+    }
+    (keys.into_iter().map(|key| delete(Column::Outcome, key)).collect(), bytes)
+}
+
+/// Returns the key of a call in [`Column::Outcome`].
+fn call_key(call: &CallId) -> Vec<u8> {
+    [&hash::hash_of(Domain::RequestLane, call).0[..], &[2]].concat()
 }
 
 /// Finds the cut that added `position` to the log. Returns its epoch, and the last position, first

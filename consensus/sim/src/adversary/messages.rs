@@ -160,7 +160,8 @@ enums! {
         LogVotes(pair),
     }
     VoteRefusal {
-        SeqTooHigh(seq), SeqPassed(seq), Unfunded, Locked(rival), Certified, Frozen, Clock
+        SeqTooHigh(seq), SeqPassed(seq), Unfunded, Locked(rival), Certified, Frozen, Clock,
+        SpentId
     }
     Item { Operation(signed), Deliver { epoch }, Due { object, call } }
     Content { Memo(memo), Answer(answer), Refusal(kind, text), Declared(gas, memo) }
@@ -170,7 +171,7 @@ enums! {
 }
 
 records! {
-    Payment { network, payer, seq, payee, amount, memo, nonce } => plausible::payment;
+    Payment { network, payer, seq, payee, amount, memo, request } => plausible::payment;
     SignedPayment { payment, signature } => plausible::signed_payment;
     Slot { payer, seq } => plausible::slot;
     BatchHeader { network, shard, committee, gateway, number, root, count, lamport, dense }

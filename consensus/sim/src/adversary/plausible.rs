@@ -6,6 +6,7 @@
 use super::forger::{Coalition, Forger, RECORD};
 use super::values::{bits, number};
 use crate::forge;
+use crate::wallets::new_id;
 use smt_consensus::Ledger as _;
 use smt_types::Excerpt;
 use smt_types::credit::{Channel, Content, Credit, CreditBundle, Parcel, Stretch};
@@ -41,8 +42,14 @@ pub(super) fn payment(mut payment: Payment, forger: &mut Forger<'_>) -> Option<P
     forger.coalition.seqs.insert(payer, payment.seq.next()?);
     let all = account.balance.0.saturating_sub(forger.scene.shape.genesis.limits.fee().0);
     payment.amount = Amount(forger.choose("amount", "part", &[1, 1, 1, 1, all / 2, all]).max(1));
-    payment.nonce =
-        if forger.likes("nonce", "new", 250) { forger.random.below(1 << 20) } else { 0 };
+    if forger.likes("request", "new", 250) {
+        payment.request = new_id(forger.scene.now, forger.random);
+    }
+    if forger.likes("payment", "cancels", 50) {
+        let Payment { network, payer, seq, request, .. } = payment;
+        let cancel = forger.choose("payment", "how", &[Payment::cancellation, Payment::revocation]);
+        payment = cancel(network, payer, seq, request);
+    }
     Some(payment)
 }
 

@@ -2,6 +2,7 @@
 
 use super::forger::{Forge, Forger, Memory, Name, Visit};
 use crate::keys;
+use crate::wallets::new_id;
 use smt_consensus::Ledger as _;
 use smt_ledger::objects::built_in;
 use smt_types::clock::{MAX_DRIFT_US, MAX_TIME_US, SierpinskiClock};
@@ -10,8 +11,8 @@ use smt_types::credit::{Credit, MAX_PARCEL_CREDITS, Parcel};
 use smt_types::crypto::Field;
 use smt_types::{
     Address, Amount, BatchNumber, Bitmap, Bounded, DenseTime, Digest, Epoch, JubPublicKey,
-    JubSignature, Lamport, NetworkId, PaymentId, PublicKey, ReplicaIndex, Rules, Seq, ShardAddress,
-    Signature, View,
+    JubSignature, Lamport, NetworkId, PaymentId, PublicKey, ReplicaIndex, RequestId, Rules, Seq,
+    ShardAddress, Signature, View,
 };
 use std::any::TypeId;
 
@@ -51,6 +52,8 @@ plain! {
     Epoch: |f, name, old| epoch(f, name), Epoch(number(f, name, old.0));
     NetworkId: |f, name, old| f.scene.shape.network.id, NetworkId(old.0 ^ 1);
     ReplicaIndex: |f, name, old| f.speaker, ReplicaIndex(number(f, name, old.0) as u8);
+    RequestId: |f, name, old| request(f, name),
+        new_id(time(f, name, old.time_us()), f.random);
     Rules: |f, name, old| newest(f, name), Rules(number(f, name, old.0) as u16);
     Seq: |f, name, old| newest(f, name), Seq(number(f, name, old.0));
     View: |f, name, old| newest(f, name), View(number(f, name, old.0) as u32);
@@ -93,6 +96,15 @@ fn time(forger: &mut Forger<'_>, name: Name, old: u64) -> u64 {
     let next = old.wrapping_add(1);
     let times = [next, now + lead, cut + lead, cut + lead, now + TEN_YEARS_US, 0, u64::MAX];
     forger.choose(name, "time", &times)
+}
+
+/// No request id, or one that was heard or forged before, and so may be used.
+fn request(forger: &mut Forger<'_>, name: Name) -> RequestId {
+    if forger.likes(name, "known", 250) {
+        forger.recall(name).unwrap_or_default()
+    } else {
+        RequestId::NIL
+    }
 }
 
 fn epoch(forger: &Forger<'_>, name: Name) -> Epoch {

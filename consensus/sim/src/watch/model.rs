@@ -410,6 +410,9 @@ impl Watch {
     pub(super) fn execute(&mut self, value: &CutValue) -> Check {
         let payments = self.joining(value.shard, &value.bits)?;
         self.model.execute(value, &payments)?;
+        for (id, ..) in payments.values() {
+            self.ids.keeps(&self.payments[id].payment, value.epoch)?;
+        }
         self.model.collect(value.shard, self.gas.cut(value)? as i128)
     }
 

@@ -140,11 +140,14 @@ impl Watch {
     /// An operation has run, and that is durable.
     pub(super) fn outcome(&mut self, node: NodeId, id: &[u8], value: &[u8]) -> Check {
         // Notes follow their outcome, under a longer key.
-        if let (id, [_]) = id.split_at(32) {
+        if let (id, [1]) = id.split_at(32) {
             let at = (node.shard, self.ordered.ordinals[id]);
             let notes = Notes::from_bytes(value, usize::MAX).unwrap();
             return self.model.objects.ran(at, self.ordered.ran[&at].1.is_ok(), notes);
         }
+        // The only other longer key is that of the row by which a finding looks a call up.
+        let Ok(operation) = id.try_into() else { return Ok(()) };
+        self.ids.runs(node, OperationId(Digest(operation)))?;
         let Ok((ordinal, outcome)) = <(u64, Outcome)>::from_bytes(value, usize::MAX) else {
             return Err((NAME, format!("{node} stores a damaged outcome")));
         };

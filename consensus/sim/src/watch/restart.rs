@@ -46,6 +46,12 @@ impl Watch {
             .is_some_and(|epoch| epoch.0 <= report.shards[shard.index() as usize].epoch)
     }
 
+    /// The payments in the cuts that the restart has kept.
+    fn kept<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = &'a Payment> {
+        let signed = self.payments.values().map(|signed| &signed.payment);
+        signed.filter(|payment| self.is_kept(payment, report))
+    }
+
     /// Every final payment counts, unless the report has a doubt about some shard. Another shard
     /// may have lost the money that funded it.
     pub(crate) fn keeps_finals(&self, report: &Report) -> Check {
@@ -71,20 +77,19 @@ impl Watch {
     }
 
     /// The accounts of a network without objects, from its genesis and the payments that count. It
-    /// leaves the seqs at 0.
-    pub(crate) fn replayed(&self, report: &Report) -> Result<Accounts, Broken> {
+    /// leaves the seqs at 0. Returns `None` if the adversary has paid an object all the same,
+    /// because the money may have come back.
+    pub(crate) fn replayed(&self, report: &Report) -> Result<Option<Accounts>, Broken> {
+        if self.kept(report).any(|payment| payment.payee.is_object()) {
+            return Ok(None);
+        }
         let genesis = &self.shape.genesis;
         let mut accounts: Accounts = genesis
             .accounts
             .iter()
             .map(|(address, amount)| (*address, (amount.0.into(), 0)))
             .collect();
-        let kept = self
-            .payments
-            .values()
-            .map(|signed| &signed.payment)
-            .filter(|payment| self.is_kept(payment, report));
-        for payment in kept.chain(&self.made(report)?) {
+        for payment in self.kept(report).chain(&self.made(report)?) {
             let (payer, amount) = (payment.payer.address(), i128::from(payment.amount.0));
             let fees = genesis
                 .fee_account(payer.shard(genesis.level))
@@ -94,7 +99,7 @@ impl Watch {
                 accounts.entry(payee).or_default().0 += amount;
             }
         }
-        Ok(accounts)
+        Ok(Some(accounts))
     }
 
     /// Makes the last cut in the plain ledger, and returns its accounts. `bases` has the ledger of
@@ -145,15 +150,22 @@ impl Watch {
 
     /// The watch of the network that continues this one. `is_exact`: [`Watch::last_cut`] has been
     /// made.
-    pub(crate) fn successor(&self, shape: Arc<Shape>, cut: &LastCut, is_exact: bool) -> Watch {
-        let mut next = Watch::new(shape.clone());
+    pub(crate) fn successor(
+        &self,
+        shape: Arc<Shape>,
+        cut: &LastCut,
+        is_exact: bool,
+    ) -> Result<Watch, Broken> {
+        let (mut next, report) = (Watch::new(shape.clone()), &cut.report);
+        let has_doubt = report.shards.iter().any(|end| end.doubt.is_some());
+        next.ids = self.ids_after_restart(self.kept(report), &self.made(report)?, has_doubt)?;
         next.payments = self.payments.clone();
         next.model.fees = self.model.fees.clone();
         next.model.objects.inherit(&cut.waiting, is_exact.then_some(&self.model.objects));
         if is_exact {
             next.gas.inherit(&self.gas, &shape);
         }
-        next
+        Ok(next)
     }
 
     /// The start states have these accounts, but for the money that a split moves between

@@ -9,7 +9,7 @@ use smt_consensus::Ledger;
 use smt_ledger::ShardLedger;
 use smt_trie::{Leaf, Trie};
 use smt_types::message::NodeId;
-use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, Slot};
+use smt_types::{Address, Amount, Canonical, Digest, Epoch, Payment, PaymentId, Slot};
 
 impl Watch {
     /// Replicas of one shard that stand at the same cut and have applied the same payments since
@@ -114,6 +114,13 @@ impl Watch {
             ledger.supply()
         );
         Ok(())
+    }
+
+    /// Whether a payer has the amount of a payment and its fee at the newest cut.
+    #[must_use]
+    pub fn affords(&self, payment: &Payment) -> bool {
+        let cost = i128::from(payment.amount.0) + i128::from(self.shape.genesis.limits.fee().0);
+        self.model.account(&payment.payer.address()).balance >= cost
     }
 
     /// An account's next seq at the newest cut, and the most that it can pay beside the fee.

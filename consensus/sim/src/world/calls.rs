@@ -46,6 +46,7 @@ impl World {
             let signed = self.callers[caller].called[seq].signed.clone();
             self.operate(self.index_of(gateway), Call::Operation(caller, seq), signed)?;
         }
+        self.call_with_id(caller)?;
         if self.calling.chance(150) {
             let shard = self.callers[caller].shard;
             let replica = ReplicaIndex(self.calling.index(self.shape.replicas) as u8);

@@ -16,6 +16,13 @@ impl World {
         for node in &mut self.nodes {
             node.is_liar = false;
         }
+        // A replica whose key has forged can be behind for good, and retry old locks for ever.
+        let is_behind =
+            |it: &Replica<_>| it.decided().0 + 2 < self.watch.model.epoch(it.me().shard).0;
+        for node in self.machines(|at| at.has_forged && at.replica.as_ref().is_some_and(is_behind))
+        {
+            self.stop(node, u32::MAX.into());
+        }
         self.adversaries.clear();
         self.note(|_| "the load ends".into());
     }

@@ -21,6 +21,9 @@ impl World {
         for node in self.nodes.iter().filter(|node| !node.is_gone && !node.has_forged) {
             self.watch.receipts(&node.store);
         }
+        if self.faults.ids.is_some() {
+            self.look_at_ids()?;
+        }
         let node = self.random.index(self.nodes.len());
         let host = &self.nodes[node];
         if let Some(replica) = &host.replica {
@@ -56,9 +59,8 @@ impl World {
         if let Some((from, to)) = self.watch.model.in_flight().into_iter().find(is_due) {
             return Some(format!("credits from {from} to {to} are in flight"));
         }
-        if let Some(open) =
-            self.open_seats().or_else(|| self.open_calls()).or_else(|| self.open_tasks())
-        {
+        let open = self.open_seats().or_else(|| self.open_calls());
+        if let Some(open) = open.or_else(|| self.open_tasks()).or_else(|| self.open_wallets()) {
             return Some(open);
         }
         for client in &self.clients {
@@ -75,10 +77,12 @@ impl World {
             }
         }
         // After a rival has won an earlier slot, the payer may lack the money for a certified
-        // payment.
+        // payment. And a certificate that is lost cannot be made again for an id that is too old.
         let lost = self.watch.certified.iter().find(|(slot, id)| {
-            let (next, balance) = self.watch.spendable(&slot.payer);
-            slot.seq.0 == next && self.watch.payments[id].payment.amount <= balance
+            let payment = &self.watch.payments[id].payment;
+            slot.seq.0 == self.watch.spendable(&slot.payer).0
+                && self.watch.affords(payment)
+                && !self.is_too_old(payment)
         });
         lost.map(|(slot, id)| {
             format!("{id} at {} of {:?} is certified and in no cut", slot.seq, slot.payer)
@@ -129,6 +133,7 @@ impl World {
     pub(super) fn finish(&mut self) -> Result<(), Broken> {
         self.count_results();
         self.watch.budgets.cover_stores()?;
+        self.look_at_ids()?;
         self.counts_agree()?;
         self.traders_agree()?;
         for node in 0..self.nodes.len() {

@@ -24,6 +24,9 @@ impl World {
         };
         let params =
             Params { cut_credits: self.faults.cut_credits.unwrap_or(params.cut_credits), ..params };
+        let (retain_ids, ids_kept_us_min) =
+            self.faults.ids.unwrap_or((params.retain_ids, params.ids_kept_us_min));
+        let params = Params { retain_ids, ids_kept_us_min, ..params };
         let Some(small) = self.faults.small else { return params };
         Params {
             window_batches: small.batches * self.shape.replicas,
@@ -117,6 +120,7 @@ impl World {
         self.watch.writes(host.me, &effects.writes, &host.store)?;
         let was = host.me;
         self.keeps_to_its_executor(node, &effects.writes)?;
+        self.keeps_floor_near(node, &effects)?;
         self.take_role(node);
         self.done(node, was, effects);
         if !is_grouped {

@@ -4,7 +4,7 @@
 //! Clients keep their signed payments, and programs their counts. So the checks at the end of a run
 //! cover both networks.
 
-use super::{Event, Node, World, lasting, pace, seats};
+use super::{Event, Node, World, cursors, lasting, pace, seats};
 use crate::faults::Faults;
 use crate::hold;
 use crate::keys::StandInChecker;
@@ -126,11 +126,15 @@ impl World {
                 bases.map(|node| ShardLedger::open(node.id.shard, &node.store).unwrap()).collect();
             Some(self.watch.last_cut(&cut, bases)?)
         } else if self.callers.is_empty() && report.discrepancies.is_empty() {
-            Some(self.watch.replayed(report)?)
+            self.watch.replayed(report)?
         } else {
             None
         };
-        let watch = self.watch.successor(shape.clone(), &cut, is_exact);
+        let mut watch = self.watch.successor(shape.clone(), &cut, is_exact)?;
+        if !is_exact || self.watch.leapt.is_some() {
+            watch.ids.forget_calls();
+            self.callers.iter_mut().for_each(|caller| caller.ids.clear());
+        }
         expected.map_or(Ok(()), |expected| watch.starts_with(&expected, old_level, is_exact))?;
 
         self.count(if is_exact { "restart" } else { "restart without some stores" });
@@ -290,6 +294,7 @@ impl World {
         self.blocked.clear();
         self.slow_until.clear();
         self.heard.clear();
+        self.cursors = cursors::Cursors::default();
         self.now += random.pick(&[10_000_000, 100_000_000]);
         self.end = self.end.max(self.now + 5_000_000);
         if self.faults.liars > 0 {

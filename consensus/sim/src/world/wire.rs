@@ -176,16 +176,22 @@ impl World {
 
     pub(super) fn burst(&mut self, client: usize) {
         let is_patron = self.clients[client].is_patron;
-        let sent = if is_patron {
+        // A floor that the leap has raised is lowered to some seconds ahead of the true time.
+        self.watch.ids.protected_until_us = (self.faults.leap > 0).then_some(self.now + 10_000_000);
+        self.renew_ids(client);
+        let World { clients, shape, faults, watch, random, now, .. } = self;
+        let sent = if let Some(wallet) = clients[client].wallet.take() {
+            self.use_wallet(client, wallet)
+        } else if is_patron {
             if !self.is_ending {
                 self.buy(client);
             }
             self.clients[client].again(&self.shape, &self.watch, &mut self.random, usize::MAX)
         } else if self.is_ending {
-            self.clients[client].repent(&self.shape, &mut self.watch, &mut self.random);
-            self.clients[client].again(&self.shape, &self.watch, &mut self.random, 4)
+            clients[client].repent(shape, *now, watch, random);
+            clients[client].again(shape, watch, random, 4)
         } else {
-            self.clients[client].burst(&self.shape, &self.faults, &mut self.watch, &mut self.random)
+            clients[client].burst(shape, faults, *now, watch, random)
         };
         for (gateway, payment) in sent {
             let to = self.index_of(gateway);

@@ -362,7 +362,7 @@ fn keys_cannot_pass_their_gas_back_and_forth_for_free() {
 fn random_runs_with_prices_reach_every_kind_of_event_also_among_liars() {
     // If a change of the simulator makes these seeds miss something, `scripts/sim --seed N` shows
     // what another one reaches.
-    for (seed, small, lies) in [(5, false, 0), (313, true, 2)] {
+    for (seed, small, lies) in [(5, false, 0), (681, true, 2)] {
         let options = Options { small, ..Options::default() };
         let Outcome { verdict, counts, .. } = simulate(seed, options);
         assert_eq!(verdict, Verdict::Passed, "{}", options.command(seed));

@@ -20,6 +20,7 @@ mod fees;
 mod first_start;
 mod gas;
 mod hierarchy;
+mod ids;
 mod liars;
 mod objects;
 mod order;

@@ -65,29 +65,31 @@ fn a_dead_sequencer_is_replaced_by_the_next_cut() {
 /// `scripts/sim --planted` then prints the new seed.
 fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
     let known = match bug {
-        Bug::IgnoreOperationSeq | Bug::AndInsteadOfCount | Bug::ChargeObjectForCaller => 1,
-        Bug::SignWithWrongClock => 2,
-        Bug::IgnoreLock | Bug::IgnoreRates | Bug::IgnorePrepared => 5,
-        Bug::NegativeIntermediates | Bug::CheckPreparedAgain => 6,
-        Bug::AskOneOnly => 9,
-        Bug::JoinUncheckedStamp | Bug::ForgetLateBits => 12,
-        Bug::ConsumeBeyondSupply => 16,
-        Bug::VoidOnlyIfAllList | Bug::CountDroppedEntries => 21,
+        Bug::IgnoreOperationSeq | Bug::IgnorePrepared | Bug::ChargeObjectForCaller => 1,
+        Bug::SignWithWrongClock | Bug::CheckPreparedAgain => 2,
+        Bug::AndInsteadOfCount | Bug::ForgetIdsAhead => 2,
+        Bug::IgnoreLock | Bug::IgnoreRates | Bug::ForgetLateBits | Bug::FutureIdRaisesNewest => 5,
+        Bug::NegativeIntermediates | Bug::VoidOnlyIfAllList => 7,
+        Bug::KeepFutureFloor => 11,
+        Bug::JoinUncheckedStamp => 12,
+        Bug::KeepLockedBatches => 20,
+        Bug::ConsumeBeyondSupply => 21,
         Bug::NoTenure => 22,
+        Bug::PrepareWithoutProof => 39,
         Bug::FundEveryRun => 40,
-        Bug::PrepareWithoutProof => 80,
-        Bug::KeepLockedBatches => 89,
+        Bug::CountDroppedEntries => 55,
+        Bug::AskOneOnly => 63,
+        Bug::RingOfSequencers => 117,
         Bug::KeepJunk => 123,
         Bug::ShelveOnlyTheWindow => 134,
         Bug::ExcuseEveryWait => 151,
         Bug::LongBackOff => 179,
         Bug::ForgetOldest => 207,
-        Bug::DropLocksWithBatches => 311,
+        Bug::DropLocksWithBatches => 217,
         Bug::MovingClockLimit => 435,
         Bug::OverfillWindow => 493,
-        Bug::RingOfSequencers => 2_262,
         Bug::AttestByFew => 4_425,
-        Bug::KeepUnsoundReports => 41_948,
+        Bug::KeepUnsoundReports => 11_561,
         _ => 0,
     };
     let search = std::iter::once_with(move || {
@@ -235,6 +237,10 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
     for bug in Bug::LIMITS {
         let (options, end) = match bug {
             Bug::OverfillWindow => (Options::siege(), 2_000),
+            // Wallets leave many more locks behind that can never get a certificate.
+            Bug::KeepLockedBatches => {
+                (Options { small: true, ids: true, ..Options::default() }, 400)
+            }
             _ => (Options { small: true, ..Options::default() }, 400),
         };
         let invariant = match bug {
@@ -245,6 +251,24 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
             _ => "2 ",
         };
         assert_caught(bug, options, invariant, seeds(bug, end));
+    }
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn wallets_catch_every_planted_bug_of_ids() {
+    if are_left_out() {
+        return;
+    }
+    let options = Options { ids: true, small: true, fetch: true, ..Options::default() };
+    for bug in Bug::IDS {
+        let invariant = match bug {
+            Bug::IgnoreIdsInBatch => "42 ",
+            Bug::FutureIdRaisesNewest | Bug::KeepFutureFloor => "44 ",
+            Bug::VoidBehindKeptSlot => "unlock",
+            _ => "43 ",
+        };
+        assert_caught(bug, options, invariant, seeds(bug, SEEDS));
     }
 }
 

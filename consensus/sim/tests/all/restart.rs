@@ -11,7 +11,7 @@ use smt_sim::world::World;
 use smt_types::{Amount, Bounded, Digest};
 use std::sync::Arc;
 
-type Exports = Vec<(String, Export)>;
+pub(crate) type Exports = Vec<(String, Export)>;
 
 /// The exports of three shards of three after a short run. All seeds use the same keys, so two runs
 /// are two sides of a fork.
@@ -30,7 +30,11 @@ fn stopped(seed: u64) -> (Arc<Shape>, Exports) {
     (world.shape.clone(), world.stores().map(export).collect())
 }
 
-fn execute(shape: &Shape, exports: &Exports, choices: &Choices) -> Result<LastCut, RestartError> {
+pub(crate) fn execute(
+    shape: &Shape,
+    exports: &Exports,
+    choices: &Choices,
+) -> Result<LastCut, RestartError> {
     let (genesis, network) = (&shape.genesis, &*shape.network);
     LastCut::execute(
         Inputs {
@@ -46,7 +50,7 @@ fn execute(shape: &Shape, exports: &Exports, choices: &Choices) -> Result<LastCu
 }
 
 /// Accepts the newest header of each shard.
-fn newest(shape: &Shape, exports: &Exports) -> Choices {
+pub(crate) fn newest(shape: &Shape, exports: &Exports) -> Choices {
     let of = |shard| {
         exports
             .iter()

@@ -101,6 +101,31 @@ fn a_hundred_seeds_with_fetched_states_pass() {
     sweep_from_zero(10, Options { routed: true, ..fetch });
 }
 
+#[test]
+fn twelve_short_seeds_with_wallets_pass() {
+    seeds_with_wallets_pass(3, 10);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_hundred_seeds_with_wallets_pass() {
+    seeds_with_wallets_pass(25, 30);
+}
+
+fn seeds_with_wallets_pass(count: u64, seconds: u64) {
+    let ids = Options { ids: true, seconds, ..Options::default() };
+    let kinds = [
+        Options { small: true, ..ids },
+        Options { small: true, fetch: true, ..ids },
+        Options { seats: Some(true), fetch: true, ..ids },
+        Options { restart: true, ..ids },
+    ];
+    let totals = kinds.map(|options| sweep_from_zero(count, options));
+    for event in ["burst of a wallet", "id too old", "finding: ran", "finding: never"] {
+        assert!(totals.iter().any(|it| it.faults.contains_key(event)), "no seed has a {event}");
+    }
+}
+
 /// The end of a run demands that all credits between honest shards have arrived.
 #[test]
 #[ignore = "slow: scripts/test networks"]

@@ -68,7 +68,7 @@ pub struct RanOperation {
     pub events: Vec<Event>,
 }
 
-fn read_outcome<R: io::Read>(reader: &mut R) -> io::Result<Result<Vec<u8>, String>> {
+pub(crate) fn read_outcome<R: io::Read>(reader: &mut R) -> io::Result<Result<Vec<u8>, String>> {
     // Borsh gives `Ok` the tag 1 and `Err` the tag 0, which are also its encodings of booleans.
     let is_ok = bool::deserialize_reader(reader)?;
     if is_ok { read_bytes(reader).map(Ok) } else { read_text(reader).map(Err) }

@@ -4,7 +4,7 @@
 //! The reply consists of *rows*, which are flat records for database tables: one for each payment,
 //! credit, void seq, operation and event. `smt-node archive export` writes the same rows.
 
-use crate::wire::{AddressText, Decimal, Hex32, HexBytes, SafeText, ShardWord};
+use crate::wire::{AddressText, Decimal, Hex32, HexBytes, SafeText, ShardWord, Uuid};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -85,6 +85,8 @@ pub struct PaymentRow {
     /// The memo. For the kind `answer`, this is the method's result in CBOR. For the kind
     /// `refusal`, it is the name of the reason in UTF-8.
     pub memo: HexBytes,
+    /// The request id of a signed payment, in its payer's shard. Otherwise null.
+    pub request_id: Option<Uuid>,
 }
 
 /// A seq that a cut has skipped without a payment, because its payer had signed two payments for it

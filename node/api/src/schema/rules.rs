@@ -7,7 +7,8 @@
 
 use super::{
     self as schema, ENTRIES_LIMIT_MAX, HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, OPERATIONS_LIMIT_MAX,
-    PAYMENTS_PER_CALL_MAX, STAGES_FOLLOWED, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX, Topic, WaitFor,
+    PAYMENTS_PER_CALL_MAX, REQUESTS_PER_CALL_MAX, STAGES_FOLLOWED, TIMEOUT_MS_DEFAULT,
+    TIMEOUT_MS_MAX, Topic, WaitFor,
 };
 use crate::check::Check;
 use smt_types::operation::MAX_ARGUMENT_BYTES;
@@ -37,6 +38,7 @@ impl Check for schema::StatePartsQuery {}
 impl Check for schema::TriangleProof {}
 impl Check for schema::TriangleProofQuery {}
 impl Check for schema::Unsubscribe {}
+impl Check for schema::VerdictQuery {}
 
 /// Checks that a request's timeout, if it has one, is at most `TIMEOUT_MS_MAX`.
 fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {
@@ -174,9 +176,14 @@ impl schema::OperationsQuery {
     }
 }
 
-impl Check for schema::PayerReceiptsQuery {
+impl Check for schema::RequestsQuery {
     fn check(&self) -> Result<(), String> {
-        check_limit(self.page_size(), schema::RECEIPTS_LIMIT_MAX)
+        match self.ids.len() {
+            1..=REQUESTS_PER_CALL_MAX => Ok(()),
+            count => {
+                Err(format!("ids has {count} items; 1 to {REQUESTS_PER_CALL_MAX} are allowed"))
+            }
+        }
     }
 }
 

@@ -27,6 +27,7 @@ import {
 } from "../ui.js";
 import { type Description } from "../workbench/description.js";
 import { callOf, Memo, useDescriptions } from "./call.js";
+import { endingOf } from "./ending.js";
 
 /** One row of the table: a payment, a refund from an object, or an epoch's collected fees. */
 type Entry = History["entries"][number];
@@ -98,7 +99,7 @@ const columnsOf = (
     cell: ({ direction, amount, fee }) => (
       <>
         <b>
-          <Money of={amount} sign={direction === "out" ? "−" : "+"} />
+          <Money of={amount} sign={amount === "0" ? undefined : direction === "out" ? "−" : "+"} />
         </b>
         {fee && (
           <small class="quiet">
@@ -113,7 +114,11 @@ const columnsOf = (
   {
     name: "Memo or call",
     wide: true,
-    cell: (entry) => memoOf(entry, payeeOf(entry, address), describe(payeeOf(entry, address))),
+    cell: (entry) => {
+      const payee = payeeOf(entry, address);
+      const ending = endingOf({ ...entry, payer: address, payee: entry.counterparty });
+      return ending ? <Badge>{ending.toLowerCase()}</Badge> : memoOf(entry, payee, describe(payee));
+    },
   },
 ];
 

@@ -1,19 +1,13 @@
 // The wallet's payment form, and its card for interrupted payments.
 //
-// A payment is *open* if the wallet has signed it and recorded it in its journal, but does not know
-// the outcome, for example after a timeout or a reload. An open payment may still go through. So
-// both components resend it instead of signing another, which could pay twice.
+// An interrupted payment, for example after a timeout or a reload, is *open*: it may still go
+// through. So both components repeat it under its request id, which `BrowserWallet` has stored.
 //
 // `Foreign` and `foreign` make untrusted text safe to display.
-import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { useEffect, useRef, useState } from "preact/hooks";
-import {
-  type FinishedPayment,
-  type Network,
-  type Payment,
-  SmtError,
-  type Wallet,
-} from "../../../../sdk/typescript/src/index.js";
+import { type Network, type Payment, SmtError } from "../../../../sdk/typescript/src/index.js";
+import { memoTextOf } from "../../../../sdk/typescript/src/payment.js";
 import {
   Address,
   Card,
@@ -28,8 +22,9 @@ import {
   parseMoney,
 } from "../ui.js";
 import { callOf } from "./call.js";
+import { type BrowserWallet, type OpenPayment } from "./open.js";
 
-/** The delay between attempts to finish the open payments. */
+/** The delay between attempts to finish an open payment. */
 const FINISH_PAUSE_MS = 2000;
 
 /** Returns an error's message. That of an `SmtError` may come from the node, so it is sanitised. */
@@ -39,10 +34,6 @@ const text = (error: unknown) =>
     : error instanceof Error
       ? error.message
       : String(error);
-
-/** Returns whether a payment has neither succeeded nor definitely failed. */
-const isOpen = ({ payment, error }: FinishedPayment) =>
-  !payment && (!error || error.is("outcome_unknown"));
 
 /** Renders the end of a sentence about a payment that an object has refused, with the reason. */
 const Refused = ({ of: { kind, message, details } }: { of: SmtError }) => (
@@ -56,72 +47,115 @@ const Refused = ({ of: { kind, message, details } }: { of: SmtError }) => (
 );
 
 /**
- * Resends the wallet's open payments until each has an outcome, and renders their status. The
- * parent increments `failures` whenever the form leaves a payment open, which makes this component
- * read the journal again. A memo is shown only if it is text, and not an encoded call (`callOf`).
+ * Repeats an open payment until it has an answer, and renders its status with a button that cancels
+ * it. A memo is shown only if it is text, and not an encoded call (`callOf`).
  */
-export function Unfinished({ wallet, failures }: { wallet: Wallet; failures: number }) {
-  const [found, setFound] = useState(new Map<string, FinishedPayment>());
-  const [error, setError] = useState("");
+function Interrupted({ wallet, of }: { wallet: BrowserWallet; of: OpenPayment }) {
+  const [open, setOpen] = useState(of);
+  const [{ paid, error }, setLast] = useState<{ paid?: Payment; error?: SmtError }>({});
+  const [isDismissed, setDismissed] = useState(false);
   useEffect(() => {
     const leaving = new AbortController();
     const { signal } = leaving;
-    const addToList = (all: FinishedPayment[]) =>
-      setFound((known) => new Map([...known, ...all.map((one) => [one.open.id, one] as const)]));
-    // Makes one attempt to finish all open payments, and returns whether none remains open.
-    const finish = async () => {
-      const open = await wallet.openPayments({ signal });
-      addToList(open.map((open) => ({ open })));
-      const finished = await wallet.finishPayments({ signal });
-      // If an open payment is missing from `finished`, another tab has taken care of it and shows
-      // its outcome. Remove it from this list.
-      const isGone = (one: FinishedPayment) =>
-        isOpen(one) && !finished.some(({ open }) => open.id === one.open.id);
-      setFound((known) => new Map([...known].filter(([, one]) => !isGone(one))));
-      addToList(finished);
-      setError("");
-      return !finished.some(isOpen);
-    };
-    const finishOrRetry = async () => {
-      const isDone = await finish().catch((error) => !signal.aborted && setError(text(error)));
-      if (!isDone && !signal.aborted) setTimeout(finishOrRetry, FINISH_PAUSE_MS);
-    };
-    void finishOrRetry();
+    const attempt = () =>
+      wallet.resume(open, { signal }).then(
+        (paid) => setLast({ paid }),
+        (error: SmtError) => {
+          if (signal.aborted) return;
+          setLast({ error });
+          if (!error.final && !isLost(error)) setTimeout(attempt, FINISH_PAUSE_MS);
+        },
+      );
+    void attempt();
     return () => leaving.abort();
+  }, [wallet, open]);
+  const cancel = () => {
+    const unwanted = { ...open, isUnwanted: true };
+    wallet.keep(unwanted);
+    setOpen(unwanted);
+  };
+  const dismiss = () => {
+    wallet.forget(open);
+    setDismissed(true);
+  };
+  const status = () => {
+    if (paid)
+      return (
+        <>
+          it has gone through{open.isUnwanted && " before it could be cancelled"}.{" "}
+          <Id of={paid.id} to="payment" />
+        </>
+      );
+    if (error?.refused) return <Refused of={error} />;
+    if (error?.is("cancelled"))
+      return (
+        <>
+          it is cancelled, and has paid nothing. <Id of={error.details.id!} to="payment" />
+        </>
+      );
+    if (error?.final) return text(error);
+    if (error && isLost(error))
+      return (
+        <>
+          only an archive can tell whether it has paid. Its request id is <code>{open.id}</code>.{" "}
+          <button class="small" onClick={dismiss} disabled={isDismissed}>
+            Forget it
+          </button>
+        </>
+      );
+    return (
+      <>
+        {open.isUnwanted
+          ? "still open. This page keeps trying to cancel it."
+          : "still open. This page keeps sending it, so do not pay it again. "}
+        {!open.isUnwanted && (
+          <button class="small" onClick={cancel}>
+            Cancel
+          </button>
+        )}
+        {error?.is("insufficient_funds") && <div>The account has too little money for that.</div>}
+      </>
+    );
+  };
+  return (
+    <Notice tone={paid || error?.is("cancelled") ? "info" : "warn"}>
+      <Money of={open.amount} /> to <Address of={open.payee} />
+      {open.memo.length > 0 && !callOf(bytesToHex(open.memo)) && (
+        <>
+          {" "}
+          for <Foreign text={memoTextOf(open.memo)} />
+        </>
+      )}
+      : {status()}
+    </Notice>
+  );
+}
+
+/** Returns whether repeating or cancelling can no longer tell what has become of a payment. */
+const isLost = (error: SmtError) => error.is("too_old", "revoked");
+
+/**
+ * Renders the wallet's open payments, and keeps showing those that get an answer. The parent
+ * increments `failures` whenever the form leaves a payment open, which makes this read them again.
+ */
+export function Unfinished({ wallet, failures }: { wallet: BrowserWallet; failures: number }) {
+  const [found, setFound] = useState(new Map<string, OpenPayment>());
+  useEffect(() => {
+    const stored = wallet.openPayments().map((open) => [open.id, open] as const);
+    setFound((known) => new Map([...known, ...stored]));
   }, [wallet, failures]);
-  if (found.size === 0 && !error) return null;
+  if (found.size === 0) return null;
   return (
     <Card id="unfinished" title="Interrupted payments">
-      {error && <Notice tone="warn">They cannot be finished now: {error}</Notice>}
-      {[...found.values()].map((one) => (
-        <Notice key={one.open.id} tone={one.payment ? "info" : "warn"}>
-          <Money of={one.open.amount} /> to <Address of={one.open.payee} />
-          {one.open.memoText && !callOf(bytesToHex(one.open.memo)) && (
-            <>
-              {" "}
-              for <Foreign text={one.open.memoText} />
-            </>
-          )}
-          :{" "}
-          {one.payment ? (
-            <>
-              it has gone through. <Id of={one.open.id} to="payment" />
-            </>
-          ) : isOpen(one) ? (
-            "still open. This page keeps sending it, so do not pay it again."
-          ) : one.error?.refused ? (
-            <Refused of={one.error} />
-          ) : (
-            text(one.error)
-          )}
-        </Notice>
+      {[...found.values()].map((open) => (
+        <Interrupted key={open.id} wallet={wallet} of={open} />
       ))}
     </Card>
   );
 }
 
 interface PayProps {
-  wallet: Wallet;
+  wallet: BrowserWallet;
   network: Network;
   /** The payees for which the form has shortcut buttons. */
   known: { name: string; address: string }[];
@@ -139,11 +173,6 @@ export function Pay({ wallet, network, known, interrupted }: PayProps) {
     /** While the payment is in progress: what it is waiting for, as text for the user. */
     waitingFor?: string;
   }>({});
-  /**
-   * The idempotency keys of this form's open payments, by payee, amount and memo. Submitting the
-   * same values again reuses the key, so the wallet resumes that payment instead of paying twice.
-   */
-  const openKeys = useRef(new Map<string, string>()).current;
   const submit = async (event: Event) => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -151,37 +180,15 @@ export function Pay({ wallet, network, known, interrupted }: PayProps) {
     const [payee, amount, memo] = ["payee", "amount", "memo"].map((name) =>
       String(values.get(name) ?? "").trim(),
     ) as [string, string, string];
-    const terms = JSON.stringify([payee.toLowerCase(), amount, memo]);
-    // The idempotency key is random, so no other device can have paid with it. That is why
-    // `idempotencyPeriod: 0` below turns off the wallet's search for such a payment.
-    let idempotencyKey = openKeys.get(terms) ?? bytesToHex(randomBytes(16));
     setStatus({ waitingFor: isObject(payee) ? "the object to accept or refuse it" : "a quorum" });
     try {
       const units = parseMoney(amount, network.currency);
-      // The journal also has the payments that were left open before a reload, or by another tab.
-      const equal = (await wallet.openPayments()).find(
-        (open) =>
-          open.payee === payee.toLowerCase() && open.amount === units && open.memoText === memo,
-      );
-      if (equal?.idempotencyKey) {
-        idempotencyKey = equal.idempotencyKey;
-        openKeys.set(terms, idempotencyKey);
-      }
-      setStatus({
-        paid: await wallet.pay(payee, units, { memo, idempotencyKey, idempotencyPeriod: 0 }),
-      });
-      openKeys.delete(terms);
+      setStatus({ paid: await wallet.payOnce(payee, units, utf8ToBytes(memo)) });
       form.reset();
     } catch (error) {
       // `refused` means that the payee is an object that has refused the payment, which is final.
-      if (error instanceof SmtError && error.refused) {
-        openKeys.delete(terms);
-        return setStatus({ refusal: error });
-      }
-      const kind = error instanceof SmtError && error.kind;
-      if (kind === "outcome_unknown") openKeys.set(terms, idempotencyKey);
-      // Report "Not paid" only if no attempt with these values has had an unknown outcome.
-      if (!openKeys.has(terms)) return setStatus({ error: `Not paid: ${text(error)}` });
+      if (error instanceof SmtError && error.refused) return setStatus({ refusal: error });
+      if (!wallet.isOpen(error)) return setStatus({ error: `Not paid: ${text(error)}` });
       setStatus({
         error:
           "Its outcome is not known yet. Until it is, pressing Pay again with the same values " +

@@ -58,6 +58,7 @@ import {
   type Verified,
 } from "../verify.js";
 import { callOf } from "./call.js";
+import { endingOf, ENDINGS } from "./ending.js";
 import { Outcome } from "./outcome.js";
 import { Stages } from "./stages.js";
 
@@ -68,7 +69,7 @@ type Terms = Transaction["payment"] & Pick<Transaction, "shard" | "payee_shard">
 
 /** Returns the terms in a verified receipt, formatted like the node's so that they compare. */
 function verifiedTerms({
-  value: { payer, payee, amount, seq, memo },
+  value: { payer, payee, amount, seq, memo, requestId },
   network: { level },
 }: Verified<FinalPayment>): Terms {
   const home = (address: string) => shardWord(shardOf(addressBytes(address), level), level);
@@ -78,6 +79,7 @@ function verifiedTerms({
     amount: String(amount),
     seq: String(seq),
     memo: bytesToHex(memo),
+    request_id: requestId ?? null,
     shard: home(payer),
     payee_shard: home(payee),
   };
@@ -132,8 +134,8 @@ function Warning({ reported, verified }: { reported: Transaction; verified?: Par
   if (stage === "expired") {
     return (
       <Notice tone="bad">
-        This node has given it up, but it may still be paid. The payer has to send the same payment
-        again, and no other with its number.
+        This node has given it up, but it may still be paid. The payer has to repeat it with the
+        same request id, or cancel that id.
       </Notice>
     );
   }
@@ -258,11 +260,12 @@ export function PaymentPage({ id }: { id: string }) {
   const proof = useProvenPayment(id);
   const receipt = checked.reply;
   const currency = useCurrency();
-  const head = { title: "Payment", subtitle: <Id of={id} full /> };
   const proven = proof.reply && provenTerms(proof.reply);
   const terms = receipt
     ? verifiedTerms(receipt)
     : reported && { ...reportedTerms(reported), ...proven };
+  const ending = terms && endingOf(terms);
+  const head = { title: ending ?? "Payment", subtitle: <Id of={id} full /> };
   // Nothing is known of the payment. Say so if the node has sent an invalid receipt (`isFalse`).
   if (!terms)
     return (
@@ -288,6 +291,7 @@ export function PaymentPage({ id }: { id: string }) {
   return (
     <Page {...head}>
       {reported && <Warning reported={reported} verified={receipt ? terms : proven} />}
+      {ending && <Notice>{ENDINGS[ending]}</Notice>}
       <Stats>
         <Stat label="Amount" note={!currency && "In base units"}>
           {marked(<Money of={terms.amount} />, proof.reply)}
@@ -325,6 +329,18 @@ export function PaymentPage({ id }: { id: string }) {
                 ),
               ],
               ["Payer's payment number", marked(<Amount of={terms.seq} />)],
+              [
+                "Request id",
+                marked(
+                  terms.request_id ? (
+                    <code>
+                      <Foreign text={terms.request_id} />
+                    </code>
+                  ) : (
+                    <i class="quiet">none</i>
+                  ),
+                ),
+              ],
               [
                 "Shard",
                 marked(

@@ -23,7 +23,7 @@ const MEANINGS = {
  */
 const TO_OBJECT = {
   ...MEANINGS,
-  final: "A quorum has applied it, so the payer cannot revoke it.",
+  final: "A quorum has applied it, so the payer cannot take it back.",
   credited: "It has reached the object's shard.",
 };
 const STAGES = Object.keys(MEANINGS);

@@ -9,7 +9,7 @@
 import "./money.css";
 import { type ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { Key, type Network, Wallet } from "../../../../sdk/typescript/src/index.js";
+import { Key, type Network, type Wallet } from "../../../../sdk/typescript/src/index.js";
 import { signingConnection, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
 import {
@@ -29,6 +29,7 @@ import { isFalse, Unverified, useNetwork } from "../verify.js";
 import { Balance, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
 import { hasValue, useKey } from "./key.js";
+import { BrowserWallet } from "./open.js";
 import { Pay, Unfinished } from "./pay.js";
 
 /** The maximum number of development accounts that are offered as payers or payees. */
@@ -141,7 +142,7 @@ function KeyWallet({
   const { wallet, address } = useMemo(() => {
     const key = Key.import(secret);
     return {
-      wallet: new Wallet(signingConnection(network), key),
+      wallet: new BrowserWallet(signingConnection(network), network, key),
       address: key.address(network.address_prefix),
     };
   }, [secret, network]);
@@ -160,7 +161,7 @@ function KeyWallet({
       {isFalse(balances.unverified) && (
         <Unverified of={balances.unverified} what="The signed state" />
       )}
-      <Unfinished wallet={wallet} failures={failures} />
+      <Unfinished key={address} wallet={wallet} failures={failures} />
       <Columns>
         <div class="stack">
           <Card title="Balance">

@@ -9,7 +9,6 @@
 import {
   type Address,
   type Connection,
-  Journal,
   Key,
   SharedObject,
   t,
@@ -69,7 +68,7 @@ const pick = <T>(list: T[]) => list[Math.floor(Math.random() * list.length)]!;
  */
 async function makeUser(connection: Connection, name: string): Promise<User> {
   const key = Key.make();
-  const wallet = new Wallet(connection, key, Journal.inMemory());
+  const wallet = new Wallet(connection, key);
   // `insist` retries the request, so the faucet may pay twice, which does no harm here.
   await connection.insist("smt_faucet", { address: await wallet.address() });
   return { name, key, wallet, address: await wallet.address() };

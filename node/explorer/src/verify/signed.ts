@@ -7,8 +7,18 @@
 // fails throws, often through `need(condition, message)`.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
-import { Certifier, type SignedHeader, whole } from "../../../../sdk/typescript/src/certifier.js";
-import { type Header, readHeader, shardOf } from "../../../../sdk/typescript/src/committee.js";
+import {
+  certifiedHeader,
+  fetchHandOvers,
+  type SignedHeader,
+  whole,
+} from "../../../../sdk/typescript/src/certifier.js";
+import {
+  type Header,
+  readHandOver,
+  readHeader,
+  shardOf,
+} from "../../../../sdk/typescript/src/committee.js";
 import {
   isHistoryReceipt,
   readHistoryReceipt,
@@ -17,7 +27,6 @@ import {
   addressBytes,
   addressText,
   type FinalPayment,
-  Journal,
   type Network,
   SmtError,
 } from "../../../../sdk/typescript/src/index.js";
@@ -28,7 +37,7 @@ import {
   provenEntry,
 } from "../../../../sdk/typescript/src/proof.js";
 import { bytesOf, contentOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
-import { connection } from "../net.js";
+import { connection, readStored } from "../net.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
 
 /** The result of a successful check. */
@@ -46,37 +55,34 @@ interface Proof extends SignedHeader {
 }
 
 const OUTCOME_WAIT_MS = 5000;
-const CACHED_HEADERS_MAX = 16;
-/**
- * Recently verified headers. The proofs in one view usually have the same header, and verifying its
- * signatures is the slowest part of a check.
- */
-const headerCache = new Map<string, Header>();
-let journal: Promise<Journal> | undefined;
+
+/** Names the item of `localStorage` that has a shard's verified hand-overs, in hex. */
+const storageKey = ({ hash }: Network, shard: number) => `smt hand-overs ${hash} ${shard}`;
 
 /**
- * Returns a `Certifier`, which verifies a shard's headers and tracks its hand-overs. Hand-overs are
- * stored in the wallet's journal, so that a replaced committee is not trusted again after a reload.
- * If a trial read shows that the browser blocks storage, they are kept in memory.
+ * Adds the hand-overs that this browser has stored to `network.succession(shard)`, and stores any
+ * that are new. So a replaced committee is not trusted again after a reload.
  */
-async function certifierOf(network: Network, shard: number): Promise<Certifier> {
-  const durable = Journal.inBrowser();
-  journal ??= durable.listCalls(network.hash).then(
-    () => durable,
-    () => Journal.inMemory(),
-  );
-  return new Certifier(connection, network, shard, await journal);
+function syncHandOvers(network: Network, shard: number): void {
+  const [name, succession] = [storageKey(network, shard), network.succession(shard)];
+  const stored = readStored(name)?.split(" ") ?? [];
+  succession.follow(stored.map((hex) => whole(hex, readHandOver)));
+  if (succession.handOvers.length <= stored.length) return;
+  try {
+    localStorage.setItem(
+      name,
+      succession.handOvers.map(({ bytes }) => bytesToHex(bytes)).join(" "),
+    );
+  } catch {
+    // If the browser blocks storage, the hand-overs last as long as the page.
+  }
 }
 
-/**
- * Updates the shard's list of committees, `network.succession(shard)`. It loads the hand-overs from
- * the journal, then fetches and verifies the node's, and stores any that are new.
- */
+/** Updates the shard's list of committees, from this browser's storage and then from the node. */
 async function learnHandOvers(network: Network, shard: number): Promise<void> {
-  const certifier = await certifierOf(network, shard);
-  await certifier.recall();
-  await certifier.fetch();
-  await certifier.keep();
+  syncHandOvers(network, shard);
+  await fetchHandOvers(connection, network, shard);
+  syncHandOvers(network, shard);
 }
 
 /**
@@ -84,9 +90,7 @@ async function learnHandOvers(network: Network, shard: number): Promise<void> {
  * header. Rejects headers from before the newest known committee.
  */
 async function verifyHeader(network: Network, shard: number, reply: SignedHeader): Promise<Header> {
-  // `recall` loads the hand-overs that the journal has, and `keep` below stores any new ones.
-  const certifier = await certifierOf(network, shard);
-  await certifier.recall();
+  syncHandOvers(network, shard);
   // An honest node also serves the genesis header and the headers of replaced committees. So report
   // these as `unverifiable`, which does not accuse the node of lying, and as retryable (`true`).
   // `whole` only decodes the header, and `since` is a committee's first epoch.
@@ -95,12 +99,9 @@ async function verifyHeader(network: Network, shard: number, reply: SignedHeader
     throw new SmtError("unverifiable", "no committee signs the state at genesis", true);
   if (epoch < network.succession(shard).newest.since)
     throw new SmtError("unverifiable", "the committee that signed it has been replaced", true);
-  const name = JSON.stringify([network.hash, shard, reply.header, reply.signatures]);
-  // `certifier.header` verifies the signatures, after fetching any hand-overs that it lacks.
-  const header = headerCache.get(name) ?? (await certifier.header(reply));
-  if (headerCache.size >= CACHED_HEADERS_MAX) headerCache.clear();
-  headerCache.set(name, header);
-  await certifier.keep();
+  // This verifies the signatures, after fetching any hand-overs that it lacks.
+  const header = await certifiedHeader(connection, network, shard, reply);
+  syncHandOvers(network, shard);
   return header;
 }
 

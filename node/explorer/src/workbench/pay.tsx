@@ -1,14 +1,11 @@
 // Makes payments from the explorer's page for a shared object. `Pay` is the card for a plain
 // payment to the object. The forms that buy gas or call a method with money also use `pay` and
 // `PaymentFailure`. The payer is always the caller: the key that the user has selected on the page.
+import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { useState } from "preact/hooks";
-import {
-  type Payment,
-  type Plain,
-  SmtError,
-  Wallet,
-} from "../../../../sdk/typescript/src/index.js";
+import { type Payment, type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { hasValue } from "../money/key.js";
+import { BrowserWallet } from "../money/open.js";
 import { asError } from "../net.js";
 import { Card, Command, Foreign, href, Id, Money } from "../ui.js";
 import { announceChange, type Bench, requirePinForKeyFile, useBench } from "./bench.js";
@@ -40,10 +37,10 @@ export async function pay(
       "invalid_value",
       "object dev signs no payments. Choose another caller, or open the owner's key file",
     );
-  const wallet = new Wallet(connection, caller.signer);
+  const wallet = new BrowserWallet(connection, bench.network, caller.signer);
   const missing = amount + (await wallet.fee()) - (await wallet.balance());
   if (missing > 0n && mayTopUp) await wallet.faucet(missing);
-  return wallet.pay(payee, amount, { memo });
+  return wallet.payOnce(payee, amount, typeof memo === "string" ? utf8ToBytes(memo) : memo);
 }
 
 /** Renders a payment's error, and explains if the money is coming back or its fate is unknown. */
@@ -55,7 +52,7 @@ export function PaymentFailure({ of }: { of: SmtError }) {
         <Failure of={of} /> <div>The object has refused it, and sends the money back. {link}</div>
       </>
     );
-  if (of.is("outcome_unknown"))
+  if (!of.final && (of.details.signed || of.is("outcome_unknown")))
     return (
       <span class="trouble">
         The outcome is not known yet. Submitting the same values again does not pay twice. {link}
@@ -81,8 +78,8 @@ export function Pay() {
   const receiver = bench.description.methods.find(({ kind }) => kind === "receiver");
   if (!receiver) return null;
   const { fee } = bench.network;
-  // If the network's money has real value, show a shell command instead. All payments of a key must
-  // go through one journal, and a key with real money has its journal in the command-line wallet.
+  // If the network's money has real value, show a shell command instead, because no web page
+  // should handle such a key.
   if (hasValue(bench.network))
     return (
       <Card title="Pay this object" note="This page pays no real money. Use your wallet:">

@@ -4,7 +4,6 @@ use super::Answer;
 use super::wire::{dev, exact, text};
 use crate::seeds::{CHECKER, shape, state};
 use smt_base::config::Layered;
-use smt_client::journal::Journal;
 use smt_consensus::config::{Config, Params};
 use smt_consensus::{Effects, Input, Ledger as _, Replica, stored};
 use smt_genesis::operator::Operator;
@@ -18,7 +17,8 @@ use smt_sim::store::Store;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES};
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
-use smt_types::{Epoch, Genesis, NetworkId, Seq};
+use smt_types::verdict::{MAX_VERDICT_BYTES, Verdict};
+use smt_types::{Epoch, Genesis};
 use smt_wallet::keystore::Keystore;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -52,6 +52,12 @@ pub(crate) fn receipt(bytes: &[u8]) -> Answer {
     let receipt: Receipt = exact(bytes, MAX_RECEIPT_BYTES)?;
     let committee = shape().network.committee(shape().shards[0]).unwrap();
     receipt.verify(committee, &CHECKER).map(|_| "final".to_owned()).map_err(text)
+}
+
+pub(crate) fn verdict(bytes: &[u8]) -> Answer {
+    let verdict: Verdict = exact(bytes, MAX_VERDICT_BYTES)?;
+    let committee = shape().network.committee(shape().shards[0]).unwrap();
+    verdict.verify(committee, &CHECKER).map(|_| "signed".to_owned()).map_err(text)
 }
 
 /// Checks only the path to the record, because other targets cover the signatures of headers.
@@ -142,18 +148,6 @@ pub(crate) fn wallet_key(bytes: &[u8]) -> Answer {
         store.list()
     });
     keys.map(|keys| format!("{} keys", keys.len())).map_err(|error| chain(&error))
-}
-
-pub(crate) fn wallet_payment(bytes: &[u8]) -> Answer {
-    let entry = with_file("payment", bytes, |file| {
-        let payer = smt_types::crypto::SecretKey::from_seed([7; 32]).public().address();
-        let journal = Journal::open(file.parent().unwrap(), NetworkId(7), payer);
-        let path = journal.path(Seq(0), "payment");
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        moved(file, &path);
-        journal.entry(Seq(0))
-    });
-    entry.map(|entry| format!("{:?}", entry.map(|entry| entry.key))).map_err(|error| chain(&error))
 }
 
 /// The store's secret mark, then the log.

@@ -37,6 +37,8 @@ pub const WAIT_CREDITED: &str = "wait_credited";
 pub const PROVEN: &str = "proven";
 /// Returns receipts from the replica's own records, with null where it has none.
 pub const RECEIPTS: &str = "receipts";
+/// Signs what became of the call in a [`FindingQuery`], and returns a [`FindingReply`].
+pub const FINDING: &str = "finding";
 /// Runs a getter like `smt_readObject`, but also returns what the getter has read ([`Evaluation`]).
 pub const EVALUATE: &str = "evaluate";
 /// Runs several [`Getters`] on one state, and returns their [`Evaluations`].
@@ -165,6 +167,24 @@ pub struct Submit {
 /// Maximum number of payments in a [`Submit`]. That many fit into a follower's request, and their
 /// receipts fit into a response.
 pub const PAYMENTS_MAX: usize = 256;
+
+/// Parameters of [`FINDING`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct FindingQuery {
+    /// The [`CallId`](smt_types::verdict::CallId), in canonical bytes.
+    pub call: HexBytes,
+    /// The position up to which the replica should first run the log.
+    pub after: u64,
+}
+
+/// Answer to [`FINDING`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct FindingReply {
+    /// The [`Finding`](smt_types::verdict::Finding) and the replica's signature, in canonical bytes.
+    pub signed: HexBytes,
+    /// The text of the call's failure, if it has failed.
+    pub message: Option<String>,
+}
 
 /// Answer to [`CHANGES`].
 #[derive(Debug, Serialize, Deserialize)]

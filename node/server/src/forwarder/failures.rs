@@ -1,4 +1,4 @@
-//! Holds a replica's final error back until an honest replica has reported it too.
+//! Holds a replica's permanent error back until an honest replica has reported it too.
 //!
 //! A client does not repeat a call after an error that is not retryable. If one replica's word were
 //! enough, a Byzantine replica could end other people's payments and calls through honest nodes.
@@ -7,7 +7,7 @@ use smt_api::error::{ErrorKind, RpcError};
 
 /// Returns whether a client may give up after `error`. A liar chooses the kind and the flag
 /// independently, and clients act on both.
-pub(crate) fn is_final(error: &RpcError) -> bool {
+pub(crate) fn is_permanent(error: &RpcError) -> bool {
     !error.retryable || !error.kind.retryable()
 }
 
@@ -25,7 +25,7 @@ pub(super) fn is_confirmed(
     liars: usize,
 ) -> bool {
     let count = count_agreeing(errors, error);
-    count >= one_honest && (count > liars || !is_final(error))
+    count >= one_honest && (count > liars || !is_permanent(error))
 }
 
 /// Returns the part of an error on which replicas must agree. Honest messages can differ.
@@ -33,14 +33,14 @@ fn agreed_part(error: &RpcError) -> (ErrorKind, bool) {
     (error.kind, error.retryable)
 }
 
-/// The position and the `agreed_part` of each final error in an answer.
+/// The position and the `agreed_part` of each permanent error in an answer.
 type Kinds = Vec<(usize, (ErrorKind, bool))>;
 
-/// The answers to one forwarded call that report final errors.
+/// The answers to one forwarded call that report permanent errors.
 pub(super) struct Failures<R> {
     /// How many replicas of the committee may be Byzantine while it stays safe.
     liars: usize,
-    /// Each answer that was held back, with its final errors.
+    /// Each answer that was held back, with its permanent errors.
     held: Vec<(Kinds, Result<R, RpcError>)>,
 }
 
@@ -49,7 +49,7 @@ impl<R> Failures<R> {
         Failures { liars, held: Vec::new() }
     }
 
-    /// Takes a replica's answer. Returns it if it has no final error, or if `liars` earlier answers
+    /// Takes a replica's answer. Returns it if it has no permanent error, or if `liars` earlier answers
     /// had the same ones. `errors` lists the error of each item, if the reply is that of a batch.
     pub(super) fn believe(
         &mut self,
@@ -61,7 +61,7 @@ impl<R> Failures<R> {
         let kinds: Kinds = (usize::from(answer.is_ok())..)
             .zip(errors)
             .filter_map(|(at, error)| {
-                Some((at, agreed_part(error.filter(|error| is_final(error))?)))
+                Some((at, agreed_part(error.filter(|error| is_permanent(error))?)))
             })
             .collect();
         let agreeing = self.held.iter().filter(|(earlier, _)| *earlier == kinds).count();

@@ -1,7 +1,7 @@
 //! Combines the answers of several replicas of a shard to one forwarded call, so that a single
 //! faulty replica cannot decide the result by returning an error or outdated data.
 
-use super::failures::{count_agreeing, is_confirmed, is_final};
+use super::failures::{count_agreeing, is_confirmed, is_permanent};
 use smt_api::error::{ErrorKind, RpcError};
 
 /// The errors that mean "try again later": the replica may still produce a valid answer.
@@ -57,7 +57,7 @@ impl<T> QuorumRead<T> {
     }
 
     /// Returns the valid answer with the highest `rank`. If there is none, returns the most
-    /// frequent error, but no final error that only liars may have reported.
+    /// frequent error, but no permanent error that only liars may have reported.
     ///
     /// If there are fewer valid answers than required, the best one is normally still returned. The
     /// exception is when some replica has asked us to try again later: then the result is an error.
@@ -69,7 +69,7 @@ impl<T> QuorumRead<T> {
         }
         let count = |error: &RpcError| count_agreeing(&self.errors, error);
         let believed =
-            self.errors.iter().filter(|error| !is_final(error) || count(error) > self.liars);
+            self.errors.iter().filter(|error| !is_permanent(error) || count(error) > self.liars);
         let error = believed.rev().max_by_key(|error| count(error)).cloned();
         let silent = || RpcError::new(ErrorKind::ShardUnavailable, "no replica has a valid answer");
         self.valid.into_iter().max_by_key(rank).ok_or_else(|| error.unwrap_or_else(silent))

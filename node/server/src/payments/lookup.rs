@@ -11,7 +11,7 @@
 
 use super::accounts::Accounts;
 use crate::convert::{self, hex32};
-use crate::forwarder::{Forwarder, Request, is_final};
+use crate::forwarder::{Forwarder, Request, is_permanent};
 use crate::majority::median;
 use crate::node::{self, Node};
 use crate::payments::batches::Batches;
@@ -131,8 +131,8 @@ impl Lookup {
                 {
                     Ok(found) if self.verified_home(id, &found).is_some() => return Ok(found),
                     Ok(_) => {}
-                    // One replica's final error may be forged, so it must not replace `pruned`.
-                    Err(error) if is_final(&error) => {}
+                    // One replica's permanent error may be forged, so it must not replace `pruned`.
+                    Err(error) if is_permanent(&error) => {}
                     Err(error) => failure = worse(failure, error),
                 }
             }
@@ -179,7 +179,7 @@ impl Lookup {
             payee,
             amount: Amount(fields.amount.0),
             memo: Bounded::new(fields.memo.0.clone()).ok()?,
-            nonce: fields.nonce.0,
+            request: fields.request_id.map(|id| id.0).unwrap_or_default(),
         };
         let home = payment.payer.address().shard(self.node.level());
         let is_true = payment.id() == PaymentId::from(id)
@@ -274,11 +274,7 @@ impl Lookup {
     }
 
     /// Proves what the cut of the epoch `taken` has decided for `slot`: a payment, or a void.
-    pub(super) async fn prove_slot(
-        &self,
-        slot: Slot,
-        taken: Epoch,
-    ) -> Result<schema::SeqProof, RpcError> {
+    async fn prove_slot(&self, slot: Slot, taken: Epoch) -> Result<schema::SeqProof, RpcError> {
         // Get the newest certified header, and the components of its state root.
         let (certified, parts) =
             self.node.at_certified(move |replica| Some(replica.ledger().parts())).await?;

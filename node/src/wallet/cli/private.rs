@@ -7,8 +7,9 @@
 //! clap turns the doc comments of subcommands and flags into the help text, so those comments
 //! address the user.
 
-use super::{Once, Payer, Prefix, Sum, What, parse_sum};
+use super::{Payer, Prefix, Sum, What, parse_sum};
 use clap::{Args, Subcommand};
+use smt_wallet::ids::Once;
 use smt_wallet::keystore::KeyName;
 use std::path::PathBuf;
 
@@ -36,7 +37,7 @@ pub struct Shield {
     /// fee is paid on top
     #[arg(long, value_name = "UNITS", value_parser = parse_sum)]
     pub amount: Sum,
-    /// Whether the command continues an earlier payment.
+    /// The payment's id.
     #[command(flatten)]
     pub once: Once,
     /// When to stop waiting.
@@ -60,7 +61,7 @@ pub struct Unshield {
     /// Use the key of --gas-from without asking
     #[arg(long, requires = "gas_from")]
     pub yes: bool,
-    /// Whether the command continues an earlier payment.
+    /// The payment's id.
     #[command(flatten)]
     pub once: Once,
     /// When to stop waiting.

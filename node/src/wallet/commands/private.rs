@@ -10,12 +10,13 @@ use super::{
     Context, bad_address, check_prefix, network_of, offline_keyring, only_key, payee_of, silence,
 };
 use crate::wallet::cli::private::{Account, Owner, Pool, Shield, Timeout, Unshield, View};
-use crate::wallet::cli::{Once, Payer, Send, Wait, What};
+use crate::wallet::cli::{Payer, Send, Wait, What};
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, quietly, say};
 use smt_pool::{PrivateAddress, Prover, SpendingKey, ViewingKey};
-use smt_private::{BuyGas, Deposit, NetworkPool, Node, Request, report};
+use smt_private::{BuyGas, NetworkPool, Node, Request, report};
+use smt_wallet::ids::Once;
 use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::Network;
@@ -26,23 +27,17 @@ use std::time::Duration;
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
     let seeds = seeds(&context.keyring(node.network()), None, &flags.payer)?;
-    // The flags in `once` keep a repeated command from paying twice, unless `again` is set.
-    let deposit = Deposit {
-        amount: flags.amount.amount(),
-        idempotency_key: flags.once.idempotency_key.clone(),
-        idempotency_period: Duration::from_secs(flags.once.idempotency_period),
-        again: flags.once.again,
-    };
-    smt_private::shield(&node, &existing_pool(context, &node)?, &seeds, &deposit)
+    let pool = existing_pool(context, &node)?;
+    smt_private::shield(&node, &pool, &seeds, flags.amount.amount(), &flags.once)
 }
 
 /// Runs `wallet send` for a payee with a private address, and pays from the private balance.
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
-    if flags.seq.is_some() || flags.until.wait == Some(Wait::Proven) {
+    if flags.until.wait == Some(Wait::Proven) {
         return Err(Failure::text(
             Exit::Usage,
             "usage",
-            "a private payment takes neither --seq nor --wait proven",
+            "a private payment does not take --wait proven",
         ));
     }
     let timeout = flags.until.timeout.map_or(Timeout::USUAL, |seconds| Timeout { seconds });
@@ -56,8 +51,8 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         context,
         &node,
         (&flags.payer, None),
-        request(payee.to_bech32(found), &flags.what, &flags.once),
-        flags.once.again,
+        request(payee.to_bech32(found), &flags.what),
+        &flags.once,
     )
 }
 
@@ -80,33 +75,27 @@ pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Fa
         say("--gas-from has no effect, because calls are free on this network");
     }
     let buy_gas = (flags.gas_from.is_some() && !is_free).then_some::<BuyGas<'_>>(&buy_gas);
-    let request = request(payee, &flags.what, &flags.once);
-    pay(context, &node, (&flags.payer, buy_gas), request, flags.once.again)
+    let request = request(payee, &flags.what);
+    pay(context, &node, (&flags.payer, buy_gas), request, &flags.once)
 }
 
 /// Builds the request for a payment from the private balance to `payee`, a public or private
 /// address.
-fn request(payee: String, what: &What, once: &Once) -> Request {
-    Request {
-        payee,
-        amount: what.amount.amount(),
-        memo: what.memo.clone(),
-        idempotency_key: once.idempotency_key.clone(),
-    }
+fn request(payee: String, what: &What) -> Request {
+    Request { payee, amount: what.amount.amount(), memo: what.memo.clone() }
 }
 
-/// Unlocks the payer's key, and pays `request` from its private balance. If an earlier payment with
-/// the same terms has an unknown outcome, continues that payment instead, unless `again` is set.
+/// Unlocks the payer's key, and pays `request` from its private balance.
 fn pay(
     context: &Context,
     node: &Node,
     (payer, buy_gas): (&Payer, Option<BuyGas<'_>>),
     request: Request,
-    again: bool,
+    once: &Once,
 ) -> Result<Report, Failure> {
     let seeds = seeds(&context.keyring(node.network()), None, payer)?;
     let pool = existing_pool(context, node)?;
-    smt_private::Payer::new(node, &pool, &seeds)?.with_gas(buy_gas).pay(request, again)
+    smt_private::Payer::new(node, &pool, &seeds)?.with_gas(buy_gas).pay(request, once)
 }
 
 /// Runs a subcommand of `wallet private`. These show a key's private address, balance or history,

@@ -16,11 +16,13 @@ use smt_base::output::{Exit, Failure, Report, lines};
 use smt_types::address::Hrp;
 use smt_types::credit::{Content, Credit};
 use smt_types::genesis::MAX_GENESIS_BYTES;
+use smt_types::payment::Intent;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, RanOperation, Record};
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use smt_types::{Address, Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
 use smt_wallet::IntoFailure;
 use smt_wallet::network::{self, Network};
+use smt_wallet::receipts;
 use std::time::{Duration, Instant};
 
 /// Longest wait for an object's reply.
@@ -39,8 +41,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// object has accepted or refused the payment.
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
     // Contact the chosen network. `None` means that this command has no flag for a genesis hash.
-    let network = context.network(None)?;
+    // If no endpoint answers, a receipt that the wallet has kept is still good.
     let id = PaymentId(flags.id);
+    let has_kept = |network: &Network| {
+        context.remote.genesis_hash().is_none_or(|hash| hash == network.hash())
+            && receipts::by_hash(network, id).is_some()
+    };
+    let network = context.network(None).or_else(|failure| {
+        let is_offline = failure.exit == Exit::Unfinished;
+        Network::all(&context.dir).find(|network| is_offline && has_kept(network)).ok_or(failure)
+    })?;
     let wrong_receipt = |found| {
         Failure::text(
             Exit::Failed,
@@ -83,7 +93,8 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
             }
             failure
         });
-    let bytes = reply?.receipt.0;
+    let kept = |failure| receipts::by_hash(&network, id).map(|kept| kept.receipt).ok_or(failure);
+    let bytes = reply.map(|reply| reply.receipt.0).or_else(kept)?;
     let (_, proven) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     if proven.id() != id {
         return Err(wrong_receipt(format!("payment {}", proven.id())));
@@ -210,17 +221,20 @@ pub(super) fn payment_report(
         }
         None => String::new(),
     };
-    let (verb, caveat) = match payment.payee.is_object() {
-        true => {
-            ("sent", "\nthe object may have refused it: only the receipt of its reply shows that")
+    let request_id = (!payment.request.is_nil()).then(|| payment.request.to_string());
+    let terms = format!("{} to {payee}{}", payment.amount, memo_text(&payment.memo));
+    let (what, paid) = match payment.intent() {
+        Intent::Cancel => (format!("cancelled id {}", payment.request), Some(false)),
+        Intent::Revoke => (format!("revoked id {}", payment.request), None),
+        Intent::Pay if payment.payee.is_object() => {
+            let caveat = "the object may have refused it: only the receipt of its reply shows that";
+            (format!("sent {terms}\n{caveat}"), None)
         }
-        false => ("paid", ""),
+        Intent::Pay => (format!("paid {terms}"), Some(true)),
     };
     let human = format!(
-        "verified: {payer} {verb} {} to {payee}{}{caveat}\nfinal in epoch {}, seq \
-         {}{served}\npayment {}\nnetwork {}, genesis {hash}",
-        payment.amount,
-        memo_text(&payment.memo),
+        "verified: {payer} {what}\nfinal in epoch {}, seq {}{served}\npayment {}\nnetwork {}, \
+         genesis {hash}",
         proven.epoch(),
         payment.seq,
         proven.id(),
@@ -229,7 +243,8 @@ pub(super) fn payment_report(
     let json = json!({
         "id": proven.id().to_string(),
         "stage": Stage::Final.word(),
-        "paid": caveat.is_empty().then_some(true),
+        "request_id": request_id,
+        "paid": paid,
         "epoch": proven.epoch().to_string(),
         "payer": payer,
         "payee": payee,
@@ -385,7 +400,7 @@ pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report,
     write_out(flags.out.as_deref(), &bytes, report)
 }
 
-/// Runs `wallet forget`: moves the wallet's genesis and journals for a network to another
+/// Runs `wallet forget`: moves the wallet's genesis and receipts for a network to another
 /// directory, so that the wallet accepts a new network with the same number.
 pub(super) fn forget(context: &Context, flags: &Forget) -> Result<Report, Failure> {
     let away = Network::forget(&context.dir, NetworkId(flags.network_id))?;

@@ -12,15 +12,12 @@ use smt_api::methods::{GetAccountHistory, GetObject};
 use smt_api::schema::{AccountHistory, Direction, HistoryEntry, ObjectQuery, Stage};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_base::output::{Failure, Report, one_line};
-use smt_client::journal::State;
-use smt_client::network::ProofError;
 use smt_ledger::objects::Description;
 use smt_types::payment::read_call;
-use smt_types::receipt::MAX_RECEIPT_BYTES;
-use smt_types::{Address, Amount, Canonical, PaymentId, Receipt, Seq};
-use smt_wallet::IntoFailure;
+use smt_types::{Address, Digest};
 use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
+use smt_wallet::receipts;
 use std::collections::BTreeMap;
 
 /// Runs `wallet balance`: shows the balance of each given account, or by default of every key in
@@ -105,8 +102,8 @@ pub(super) fn one_balance(
 }
 
 /// Runs `wallet history`: shows one page of an account's payments. The newest page also includes
-/// payments from the wallet's journal that the node does not list, so that a payment is visible as
-/// soon as it is signed.
+/// payments whose receipts the wallet keeps but that the node does not list, so that a payment is
+/// visible as soon as it is final.
 pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let address = account_or_only_key(&context.keyring(&network), flags.account.as_deref())?;
@@ -126,23 +123,11 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         }
         Err(failure) => return Err(failure),
     };
-    let mut open = Vec::new();
     if is_newest {
-        let unlisted = unlisted_payments(&network, address, &page, limit)?;
-        page.entries.splice(0..0, unlisted.paid);
-        open = unlisted.open;
+        let unlisted = unlisted_payments(&network, address, &page, limit);
+        page.entries.splice(0..0, unlisted);
     }
-    let mut lines: Vec<String> = open
-        .iter()
-        .map(|Open { seq, id, amount, payee, is_certified }| {
-            let known = if *is_certified {
-                "certified"
-            } else {
-                "signed here, not yet known to be certified"
-            };
-            format!("-{amount} to {payee}  {known}  seq {seq}  {id}")
-        })
-        .collect();
+    let mut lines = Vec::new();
     let mut descriptions = BTreeMap::new();
     lines.extend(page.entries.iter().map(|entry| {
         // This entry is not a payment, but the fees that a fee account has collected in one epoch.
@@ -172,6 +157,10 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         };
         let stage = entry.stage.word();
         let fee = entry.fee.map(|fee| format!(" and a fee of {fee}")).unwrap_or_default();
+        if entry.counterparty.0 == text && entry.amount.0 == 0 {
+            let what = if entry.memo.0.is_empty() { "cancelled" } else { "revoked" };
+            return format!("{what} an id: -0{fee}  {stage}  seq {}  {}", entry.seq, entry.id);
+        }
         format!(
             "{sign}{}{fee} {side} {}  {stage}  seq {}  {}{memo}",
             entry.amount, entry.counterparty, entry.seq, entry.id
@@ -192,20 +181,9 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     if page.next.is_none() && network.genesis().predecessor.is_some() {
         lines.push("payments from before the network's restart are only in its old archive".into());
     }
-    let open: Vec<_> = open
-        .iter()
-        .map(|Open { seq, id, amount, payee, .. }| {
-            json!({
-                "id": id.to_string(),
-                "seq": seq.to_string(),
-                "amount": amount.to_string(),
-                "payee": payee
-            })
-        })
-        .collect();
     Ok(Report::new(
         lines.join("\n"),
-        json!({ "address": text, "entries": page.entries, "next": page.next, "unconfirmed": open }),
+        json!({ "address": text, "entries": page.entries, "next": page.next }),
     ))
 }
 
@@ -216,92 +194,37 @@ fn description_of(context: &Context, object: &str) -> Option<Description> {
     Description::read(&info.description).ok()
 }
 
-/// This wallet's payments that are missing from the node's newest page of history, newest first.
-#[derive(Default)]
-struct UnlistedPayments {
-    /// Payments for which the wallet has a receipt, but which are not in a cut yet or which the
-    /// node has pruned.
-    paid: Vec<HistoryEntry>,
-    /// Payments for which the wallet has no receipt.
-    open: Vec<Open>,
-}
-
-/// A payment that is not known to be final.
-struct Open {
-    seq: Seq,
-    id: PaymentId,
-    amount: Amount,
-    payee: String,
-    /// Whether a node has reported that a quorum voted for the payment.
-    is_certified: bool,
-}
-
-/// Collects the payments in the wallet's journal that the node's `page` of history lacks. Skips
-/// payments that can never be applied (`State::Dead`), and collects at most `limit` payments with a
-/// receipt.
+/// Collects at most `limit` payments whose receipts the wallet keeps, and that the node's newest
+/// `page` of history lacks, because they are not in a cut yet or the node has pruned them.
 fn unlisted_payments(
     network: &Network,
     address: Address,
     page: &smt_api::schema::History,
     limit: usize,
-) -> Result<UnlistedPayments, Failure> {
-    let journal = network.journal(address);
-    // Find the seq up to which the wallet's certified payments can be skipped. Cuts include an
-    // account's payments in order of seq. So a certified payment at or below the page's highest
-    // outgoing seq is already in the node's history, on this page or an older one, unless it was
-    // pruned. If there is no older page, nothing is skipped in this way, because each payment can
-    // be looked up on this page.
-    let outgoing_seqs = page
-        .entries
-        .iter()
-        .filter(|entry| entry.direction == Direction::Out)
-        .map(|entry| entry.seq.0);
-    let older = page.next.as_ref().and(outgoing_seqs.max());
-    let mut unlisted = UnlistedPayments::default();
-    for seq in journal.seqs().map_err(IntoFailure::into_failure)?.into_iter().rev() {
-        // For each seq, the journal has a note with the payment's status, an entry with the signed
-        // payment, and possibly a receipt.
-        let note = journal.note(seq).map_err(IntoFailure::into_failure)?;
-        let is_certified = note.is_certified || note.state == State::Paid;
-        if note.state == State::Dead || (is_certified && older.is_some_and(|older| seq.0 <= older))
-        {
-            continue;
-        }
-        let Some(entry) = journal.entry(seq).map_err(IntoFailure::into_failure)? else { continue };
-        let payment = entry.signed.payment;
-        let id = payment.id();
-        if page.entries.iter().any(|entry| entry.id.0 == id.0.0) {
-            continue;
-        }
-        let payee = network.show(&payment.payee);
-        let Some(receipt) = journal.receipt(seq).map_err(IntoFailure::into_failure)? else {
-            unlisted.open.push(Open { seq, id, amount: payment.amount, payee, is_certified });
-            continue;
-        };
-        if unlisted.paid.len() >= limit {
-            break;
-        }
-        // The receipt was verified before it was stored, so decoding it is enough.
-        let receipt = Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES)
-            .map_err(|error| ProofError::from(error).into_failure())?;
-        // Each signer states the first epoch for which it had not reported yet. A cut includes the
-        // payment by the latest of these epochs.
-        let epoch = receipt.applied.iter().map(|part| part.open_epoch.0).max().unwrap_or_default();
-        unlisted.paid.push(HistoryEntry {
-            id: id.into(),
+) -> Vec<HistoryEntry> {
+    // Cuts include an account's payments in order of seq. So a payment at or below the page's
+    // highest outgoing seq is on this page or an older one, unless it was pruned. If there is no
+    // older page, each payment can be looked up on this one.
+    let outgoing = page.entries.iter().filter(|entry| entry.direction == Direction::Out);
+    let older = page.next.as_ref().and(outgoing.map(|entry| entry.seq.0).max());
+    receipts::of_payer(network, &address, None)
+        .take_while(|payment| older.is_none_or(|older| payment.seq > older))
+        .map(|payment| HistoryEntry {
+            id: Digest::from_hex(&payment.id).unwrap_or_default().into(),
             direction: Direction::Out,
-            counterparty: payee.into(),
-            amount: Decimal(payment.amount.0),
+            counterparty: payment.payee.to_string().into(),
+            amount: Decimal(payment.amount),
             fee: network.genesis().limits.prices.map(|prices| Decimal(prices.fee.0)),
-            seq: Decimal(seq.0),
+            seq: Decimal(payment.seq),
             stage: Stage::Final,
-            memo: HexBytes(payment.memo.to_vec()),
+            memo: HexBytes(payment.memo),
             cursor: String::new(),
             returned: None,
             refusal: None,
             collected: None,
-            epoch: Some(Decimal(epoch)),
-        });
-    }
-    Ok(unlisted)
+            epoch: Some(Decimal(payment.epoch)),
+        })
+        .filter(|kept| page.entries.iter().all(|entry| entry.id != kept.id))
+        .take(limit)
+        .collect()
 }

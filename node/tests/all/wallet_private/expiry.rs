@@ -43,7 +43,6 @@ fn a_failed_payment_is_shown_until_the_next_one_supersedes_it() {
     assert_eq!((shown(&alice), alice.balance()), ([json!(["600"]), json!(["600"])], 1000));
     alice.sees("private balance KEY", "not deducted yet: a private payment of 600");
     alice.sees("open KEY", "a private payment of 600");
-    alice.sees("finish", "open private payments");
     proxy.lie(SUBMIT, |_, _| refusal("superseded"));
     alice.fails(&format!("send KEY --to {} --amount 600", bob.address()), 3, "outcome_unknown");
     proxy.be_honest();
@@ -139,7 +138,7 @@ fn pass_only_one(proxy: &Proxy) {
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
-fn a_payment_that_ends_halfway_keeps_its_key_and_makes_no_transfer_after_its_deadline() {
+fn a_payment_that_ends_halfway_keeps_its_id_and_makes_no_transfer_after_its_deadline() {
     let _turn = turn();
     let (library, dir) = (preload::compile("wrongclock"), tempfile::tempdir().unwrap());
     let switch = dir.path().join("later");
@@ -155,7 +154,8 @@ fn a_payment_that_ends_halfway_keeps_its_key_and_makes_no_transfer_after_its_dea
     }
 
     // Bob's first exit runs, and another payment takes the note of his second one.
-    let exit = format!("unshield KEY --to {} --amount all --idempotency-key order", dev.account(2));
+    let exit =
+        format!("unshield KEY --to {} --amount all --id {}", dev.account(2), smt_client::new_id());
     pass_only_one(&proxy);
     bob.fails(&exit, 3, "bad_proof");
     proxy.be_honest();

@@ -48,8 +48,7 @@ class Customers(Actor):
         #: The payments in the current network.
         self.payments = []
         self._wallets = [
-            Wallet(net.connect(address), key, net.users.home / "journal")
-            for address, key in zip(self.addresses, self._keys)
+            Wallet(net.connect(address), key) for address, key in zip(self.addresses, self._keys)
         ]
 
     def step(self):

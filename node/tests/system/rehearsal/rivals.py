@@ -3,6 +3,7 @@
 import random
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from uuid import UUID
 
 from smt_client.key import address_bytes
 from smt_client.payment import Record, Terms
@@ -55,7 +56,8 @@ class Rivals(Actor):
 
     def _sign(self, seq, amount):
         terms = Terms(address_bytes(self._payee, plan.PREFIX), amount, b"")
-        record = Record(self._network, self._key.public_key, seq, terms, 0)
+        # The rivals have no ids, so that only their seq can keep them from both being applied.
+        record = Record(self._network, self._key.public_key, seq, terms, UUID(int=0))
         return (record.encode() + self._key.sign(record.id)).hex()
 
     def verdicts(self):

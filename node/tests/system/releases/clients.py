@@ -1,5 +1,4 @@
-"""The client libraries. Each verifies a receipt and pays under an idempotency key, with its own key
-and journal."""
+"""The client libraries. Each verifies a receipt and pays under a request id, with its own key."""
 
 import json
 
@@ -9,16 +8,15 @@ from ..launcher import Failed, program
 from .home import HERE
 
 
-def use(home, facts, language, idempotency_key):
+def use(home, facts, language, id):
     """Returns the ids of the payment in the stored receipt, and of the client's own payment."""
     job = {
         "endpoints": [home.url("0-0").replace("http", "ws")],
         "genesis": facts["genesis"],
         "secret": (home / f"{language}.key").read_text(),
-        "folder": str(home / "journals" / language),
         "receipt": (home / "receipt").read_bytes().hex(),
         "payee": facts["bob"],
-        "key": idempotency_key,
+        "id": id,
     }
     return LANGUAGES[language](home, job)
 
@@ -26,10 +24,10 @@ def use(home, facts, language, idempotency_key):
 def python(_home, job):
     try:
         with Connection(job["endpoints"], genesis=job["genesis"]) as connection:
-            wallet = Wallet(connection, Key(job["secret"]), job["folder"])
+            wallet = Wallet(connection, Key(job["secret"]))
             return [
                 connection.verify_receipt(job["receipt"]).id,
-                wallet.pay(job["payee"], 7, idempotency_key=job["key"]).id,
+                wallet.pay(job["payee"], 7, id=job["id"]).id,
             ]
     except SmtError as error:
         raise Failed(error) from error
@@ -46,7 +44,7 @@ def rust(home, job):
     steps = [
         ["connect", job | {"signer": "key", "object": job["payee"]}],
         ["verify receipt", job["receipt"]],
-        ["pay", job["payee"], 7, "", "final", job["key"]],
+        ["pay", job["payee"], 7, "", "final", job["id"]],
     ]
     printed = home.execute([program().parent / "examples/cases"], "\n".join(map(json.dumps, steps)))
     outcomes = [json.loads(line) for line in printed.splitlines()]

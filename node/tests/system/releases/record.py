@@ -154,21 +154,21 @@ class Recording:
         home.run("wallet pool create --yes --key-file owner.key")
         home.run("wallet shield --from alice --amount 1000")
         self.facts["private"] = home.run("wallet private address --from bob").strip()
-        home.run(
-            f"wallet send --from alice --to {self.facts['private']} --amount 250 --idempotency-key lunch"
-        )
+        self.facts["private_id"] = id = home.ask("wallet new-id")["request_id"]
+        home.run(f"wallet send --from alice --to {self.facts['private']} --amount 250 --id {id}")
         home.run("wallet private viewing-key --from bob --out bob.view")
         self.note("wallet private history --viewing-key bob.view")
 
     def pay(self):
         home, facts = self.home, self.facts
+        facts["request_id"] = id = home.ask("wallet new-id")["request_id"]
         payment = home.ask(
-            f"wallet send --from alice --to {facts['bob']} --amount 250 --memo tea --idempotency-key old"
+            f"wallet send --from alice --to {facts['bob']} --amount 250 --memo tea --id {id}"
         )
         facts["payment"] = payment["id"]
         home.run(f"wallet receipt {payment['id']} --out receipt")
         for language in clients.LANGUAGES:
-            _, facts["payments"][language] = clients.use(home, facts, language, "old")
+            _, facts["payments"][language] = clients.use(home, facts, language, id)
         home.run(f"wallet send --key-file owner.key --to {facts['bob']} --amount 1 --wait credited")
         home.run(f"wallet sign --from bob --to {facts['alice']} --amount 5 --seq 0 --out signed")
         self.note("receipt verify receipt")

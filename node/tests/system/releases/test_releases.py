@@ -8,10 +8,11 @@ import contextlib
 import json
 import re
 import shutil
-import sqlite3
 import tarfile
 import tempfile
 import unittest
+
+from smt_client import new_id
 
 from ..launcher import Failed, eventually
 from . import clients
@@ -77,14 +78,14 @@ class Release:
             with self.subTest(line):
                 self.assert_includes(eventually(lambda: self.home.ask(line)), recorded, "answer")
 
-    def test_clients_verify_the_receipt_and_continue_their_journals(self):
+    def test_clients_verify_the_receipt_and_an_old_id_does_not_pay_again(self):
         for language, payment in self.facts["payments"].items():
             with self.subTest(language):
                 self.assertEqual(
-                    clients.use(self.home, self.facts, language, "old"),
+                    clients.use(self.home, self.facts, language, self.facts["request_id"]),
                     [self.facts["payment"], payment],
                 )
-                self.assertNotIn(payment, clients.use(self.home, self.facts, language, "new"))
+                self.assertNotIn(payment, clients.use(self.home, self.facts, language, new_id()))
 
     def test_founding_files_give_the_same_genesis_and_its_faucet_pays(self):
         self.home.run(
@@ -95,9 +96,9 @@ class Release:
         eventually(lambda: self.assertEqual(self.balance("alice", "--network aurora"), 2 * before))
 
     def test_old_notes_are_spent_and_a_private_payment_is_not_repeated(self):
-        for key, amount in [("lunch", 250), ("dinner", 30)]:
+        for id, amount in [(self.facts["private_id"], 250), (new_id(), 30)]:
             self.home.run(
-                f"wallet send --from alice --to {self.facts['private']} --amount {amount} --idempotency-key {key} --timeout 100"
+                f"wallet send --from alice --to {self.facts['private']} --amount {amount} --id {id} --timeout 100"
             )
         self.assertEqual(self.home.ask("wallet private balance --from bob")["balance"], "280")
 
@@ -148,9 +149,9 @@ class Release:
 
     def test_wallet_keeps_its_keys_and_pays_once(self):
         home, facts = self.home, self.facts
-        send = f"wallet send --from alice --to {facts['bob']} --amount 250 --memo tea --wait credited --idempotency-key"
-        self.assertEqual(home.ask(f"{send} old")["id"], facts["payment"])
-        self.assertNotEqual(home.ask(f"{send} new")["id"], facts["payment"])
+        send = f"wallet send --from alice --to {facts['bob']} --amount 250 --memo tea --wait credited --id"
+        self.assertEqual(home.ask(f"{send} {facts['request_id']}")["id"], facts["payment"])
+        self.assertNotEqual(home.ask(f"{send} {new_id()}")["id"], facts["payment"])
         home.run("wallet submit signed --wait credited")
         recovered = home.ask(
             "wallet recover --wallet-dir recovered --phrase-file bob.phrase --kind development"
@@ -225,19 +226,6 @@ class Release:
                 with self.assertRaisesRegex(Failed, "not a canonical encoding") as caught:
                     self.home.run(line)
                 self.assertNotIn("newer release", str(caught.exception))
-
-    def test_newer_journals_are_refused_as_such(self):
-        for entry in self.home.folder.glob("journals/typescript/**/version"):
-            entry.write_text("99")
-        for file in self.home.folder.glob("journals/python/**/*.sqlite3"):
-            with contextlib.closing(sqlite3.connect(file)) as database:
-                database.execute("PRAGMA user_version = 99")
-        with self.changed("journals/rust/**/pin.json", rb".*", b'{"version": 99}'):
-            for language in clients.LANGUAGES:
-                with self.subTest(language):
-                    self.assertRaisesRegex(
-                        Failed, "version 99", clients.use, self.home, self.facts, language, "old"
-                    )
 
 
 ARCHIVES = sorted(HERE.glob("*.tar.xz"))

@@ -2,9 +2,7 @@
 //! asynchronous connection, and blocks until the result is ready.
 
 use super::runtime::block_on;
-use crate::{
-    Address, Builder, Data, Digest, Gas, Network, OpenCall, Outcome, Prefix, Result, Signer,
-};
+use crate::{Address, Builder, Data, Digest, Gas, Network, Prefix, RequestId, Result, Signer};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -25,7 +23,7 @@ impl Connection {
         Connection::builder(endpoints).build()
     }
 
-    /// Returns a builder, with which you can set options such as the genesis hash and a journal.
+    /// Returns a builder, with which you can set options such as the genesis hash.
     pub fn builder(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Builder<Connection> {
         Builder::new(endpoints)
     }
@@ -96,27 +94,10 @@ impl Connection {
         block_on(self.0.insist(method, params))
     }
 
-    /// Lists the *open* calls: signed calls in the journal whose outcome no caller has received.
-    /// See [`crate::Connection::open_calls`].
-    pub fn open_calls(&self) -> Result<Vec<OpenCall>> {
-        block_on(self.0.open_calls())
-    }
-
-    /// Resends an open call, and returns its outcome. See [`crate::Connection::finish_call`].
-    pub fn finish_call(&self, call: &OpenCall) -> Result<Outcome> {
-        block_on(self.0.finish_call(call))
-    }
-
-    /// Resends an open call, and closes it only if it has failed. See
-    /// [`crate::Connection::await_call`].
-    pub fn await_call(&self, call: &OpenCall) -> Result<Option<Outcome>> {
-        block_on(self.0.await_call(call))
-    }
-
-    /// Resends all open calls, and returns each with its outcome. See
-    /// [`crate::Connection::finish_calls`].
-    pub fn finish_calls(&self) -> Result<Vec<(OpenCall, Result<Outcome>)>> {
-        block_on(self.0.finish_calls())
+    /// Makes a request id for payments from `address`, or for calls of the object at `address`. See
+    /// [`crate::Connection::new_id`].
+    pub fn new_id(&self, address: Address) -> RequestId {
+        block_on(self.0.new_id(address))
     }
 
     /// Returns the address of the registry at which this connection publishes programs. See

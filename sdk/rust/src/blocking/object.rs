@@ -4,8 +4,8 @@
 use super::connection::Connection;
 use super::runtime::block_on;
 use crate::{
-    Address, Data, Event, Operation, Outcome, Page, PageRange, Pay, Result, Signer, Simulation,
-    Watch,
+    Address, Data, Event, Operation, Outcome, Page, PageRange, RequestId, Result, Signer,
+    Simulation, Watch,
 };
 use serde_json::Value;
 use std::time::Duration;
@@ -46,6 +46,13 @@ impl SharedObject {
         SharedObject(self.0.with_timeout(timeout))
     }
 
+    /// Returns a copy of this client for one call with a request id. See
+    /// [`crate::SharedObject::with_id`].
+    #[must_use]
+    pub fn with_id(&self, id: impl Into<Option<RequestId>>) -> SharedObject {
+        SharedObject(self.0.with_id(id))
+    }
+
     /// Prepares a call of a method that only reads.
     pub fn ask<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Answer<T> {
         Answer(self.0.ask(method, arguments))
@@ -62,7 +69,7 @@ impl SharedObject {
         &self,
         method: u32,
         arguments: &[&dyn Data],
-        pay: Pay,
+        pay: u64,
     ) -> Result<T> {
         block_on(self.0.change_paying(method, arguments, pay))
     }

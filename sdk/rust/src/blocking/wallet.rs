@@ -4,8 +4,8 @@
 use super::connection::Connection;
 use super::object::Iter;
 use super::runtime::block_on;
-use crate::{Address, HistoryEntry, OpenPayment, Payment, Payout, Result, Signer, Stage};
-use std::path::Path;
+use crate::{Address, HistoryEntry, Payment, Payout, RequestId, Requests, Result, Signer, Stage};
+use smt_types::{PaymentId, SignedPayment};
 use std::time::Duration;
 
 /// The blocking form of [`crate::Wallet`].
@@ -19,15 +19,9 @@ impl From<crate::Wallet> for Wallet {
 }
 
 impl Wallet {
-    /// Creates a wallet with its journal in `folder`. For the meaning of `None`, see
-    /// [`crate::Wallet::new`].
-    pub fn new(connection: &Connection, signer: &dyn Signer, folder: Option<&Path>) -> Wallet {
-        Wallet(crate::Wallet::new(connection.as_async(), signer, folder))
-    }
-
-    /// Creates a wallet whose journal is only in memory. See [`crate::Wallet::in_memory`].
-    pub fn in_memory(connection: &Connection, signer: &dyn Signer) -> Wallet {
-        Wallet(crate::Wallet::in_memory(connection.as_async(), signer))
+    /// Creates the wallet of a key.
+    pub fn new(connection: &Connection, signer: &dyn Signer) -> Wallet {
+        Wallet(crate::Wallet::new(connection.as_async(), signer))
     }
 
     /// Returns the same wallet in its asynchronous form.
@@ -40,13 +34,6 @@ impl Wallet {
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Wallet {
         Wallet(self.0.with_timeout(timeout))
-    }
-
-    /// Returns a copy of this wallet that searches the payments of the last `period` for
-    /// idempotency keys. See [`crate::Wallet::with_idempotency_period`].
-    #[must_use]
-    pub fn with_idempotency_period(&self, period: Duration) -> Wallet {
-        Wallet(self.0.with_idempotency_period(period))
     }
 
     /// Returns the address of the wallet's account. See [`crate::Wallet::address`].
@@ -83,22 +70,10 @@ impl Wallet {
         payee: Address,
         amount: u64,
         memo: impl AsRef<[u8]>,
+        id: impl Into<Option<RequestId>>,
         wait: impl Into<Option<Stage>>,
     ) -> Result<Payment> {
-        block_on(self.0.pay(payee, amount, memo, wait))
-    }
-
-    /// Pays like `pay`, but all calls with the same idempotency key result in one payment. See
-    /// [`crate::Wallet::pay_once`].
-    pub fn pay_once(
-        &self,
-        idempotency_key: &str,
-        payee: Address,
-        amount: u64,
-        memo: impl AsRef<[u8]>,
-        wait: impl Into<Option<Stage>>,
-    ) -> Result<Payment> {
-        block_on(self.0.pay_once(idempotency_key, payee, amount, memo, wait))
+        block_on(self.0.pay(payee, amount, memo, id, wait))
     }
 
     /// Makes many payments, and returns a result for each. See [`crate::Wallet::pay_many`].
@@ -107,30 +82,33 @@ impl Wallet {
     }
 
     /// Spends `amount` on gas for `holder`. See [`crate::Wallet::buy_gas`].
-    pub fn buy_gas(&self, holder: Address, amount: u64) -> Result<Payment> {
-        block_on(self.0.buy_gas(holder, amount))
+    pub fn buy_gas(
+        &self,
+        holder: Address,
+        amount: u64,
+        id: impl Into<Option<RequestId>>,
+    ) -> Result<Payment> {
+        block_on(self.0.buy_gas(holder, amount, id))
     }
 
     /// Spends up to `amount` on storage for `holder`. See [`crate::Wallet::buy_storage`].
-    pub fn buy_storage(&self, holder: Address, amount: u64) -> Result<Payment> {
-        block_on(self.0.buy_storage(holder, amount))
+    pub fn buy_storage(
+        &self,
+        holder: Address,
+        amount: u64,
+        id: impl Into<Option<RequestId>>,
+    ) -> Result<Payment> {
+        block_on(self.0.buy_storage(holder, amount, id))
     }
 
-    /// Lists the *open* payments: signed payments whose outcome no caller has received. See
-    /// [`crate::Wallet::open_payments`].
-    pub fn open_payments(&self) -> Result<Vec<OpenPayment>> {
-        block_on(self.0.open_payments())
+    /// Uses up an id, unless it has paid already. See [`crate::Wallet::cancel`].
+    pub fn cancel(&self, id: RequestId) -> Result<Payment> {
+        block_on(self.0.cancel(id))
     }
 
-    /// Resends the open payments, and returns each with its outcome. See
-    /// [`crate::Wallet::finish_payments`].
-    pub fn finish_payments(&self) -> Result<Vec<(OpenPayment, Result<Payment>)>> {
-        block_on(self.0.finish_payments())
-    }
-
-    /// Waits until a payment has reached the stage `wait`. See [`crate::Wallet::reach`].
-    pub fn reach(&self, payment: &Payment, wait: Stage) -> Result<()> {
-        block_on(self.0.reach(payment, wait))
+    /// Stops an id from paying in future, even if it is too old. See [`crate::Wallet::revoke`].
+    pub fn revoke(&self, id: RequestId) -> Result<Payment> {
+        block_on(self.0.revoke(id))
     }
 
     /// Fetches and verifies the receipt of the payment with this id. See
@@ -152,6 +130,26 @@ impl Wallet {
 }
 
 impl Connection {
+    /// Looks up request ids of `payer`. See [`crate::Connection::requests`].
+    pub fn requests(&self, payer: Address, ids: &[RequestId]) -> Result<Requests> {
+        block_on(self.as_async().requests(payer, ids))
+    }
+
+    /// Submits a payment that is already signed. See [`crate::Connection::submit`].
+    pub fn submit(&self, signed: &SignedPayment) -> Result<Payment> {
+        block_on(self.as_async().submit(signed))
+    }
+
+    /// Waits until a payment has reached the stage `wait`. See [`crate::Connection::reach`].
+    pub fn reach(&self, payment: Payment, wait: Stage) -> Result<Payment> {
+        block_on(self.as_async().reach(payment, wait))
+    }
+
+    /// Waits for an object's reply to a payment. See [`crate::Connection::reply`].
+    pub fn reply(&self, id: PaymentId, object: Address) -> Result<Payment> {
+        block_on(self.as_async().reply(id, object))
+    }
+
     /// Verifies a receipt, and returns the payment that it proves. See
     /// [`crate::Connection::verify_receipt`].
     pub fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {

@@ -1,10 +1,9 @@
-//! The builder with which an application configures a connection: the URLs of its endpoints, the
-//! genesis that it trusts, and its journal.
+//! The builder with which an application configures a connection: the URLs of its endpoints, and
+//! the genesis that it trusts.
 
 use super::{Connection, Inner};
 use crate::{Digest, EndpointUrl, Error, Network, Result};
 use std::marker::PhantomData;
-use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::{OnceCell, watch};
 
@@ -15,7 +14,6 @@ pub struct Builder<C = Connection> {
     genesis: Result<Option<Digest>>,
     genesis_file: Option<Vec<u8>>,
     network: Option<Network>,
-    journal: Option<PathBuf>,
     makes: PhantomData<C>,
 }
 
@@ -32,7 +30,6 @@ impl<C: From<Connection>> Builder<C> {
             genesis: Ok(None),
             genesis_file: None,
             network: None,
-            journal: None,
             makes: PhantomData,
         }
     }
@@ -63,15 +60,6 @@ impl<C: From<Connection>> Builder<C> {
         Builder { network: Some(network), ..self }
     }
 
-    /// Makes the connection store each signed call of an object in this folder before sending it,
-    /// and keep it until the caller has the outcome, so that
-    /// [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call then
-    /// waits for a disk write. Calls with money are payments, which a [`Wallet`](crate::Wallet)
-    /// with the same folder finishes.
-    pub fn journal(self, folder: impl Into<PathBuf>) -> Self {
-        Builder { journal: Some(folder.into()), ..self }
-    }
-
     /// Builds the connection, which opens its socket on the first call. Fails with `invalid_value`
     /// if there is no endpoint, if a URL or the genesis hash is malformed, or if that hash does not
     /// match the supplied network.
@@ -97,18 +85,17 @@ impl<C: From<Connection>> Builder<C> {
             opening: Default::default(),
             is_closed: watch::Sender::new(false),
             objects: Default::default(),
+            queues: Default::default(),
+            clock_lags: Default::default(),
         };
-        let journal = self.journal.map(Arc::from);
         Ok(Connection {
             inner: Arc::new(inner),
             timeout: None,
             // At first no signer logs in (`reader`), new objects need not be `near` any address,
             // and the called object is the `payer` of gas.
             reader: None,
-            journal,
             near: None,
             payer: Default::default(),
-            signs_again: false,
         }
         .into())
     }

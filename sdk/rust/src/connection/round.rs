@@ -7,72 +7,19 @@
 //! the next endpoint, unless another caller has done so since that turn.
 
 use super::{Connection, FAILOVER_KINDS};
-use crate::endpoint::{Endpoint, Query};
 use crate::error::bad_reply;
 use crate::socket::is_late;
 use crate::watchdog::SWITCHES_MAX;
 use crate::{Network, Result};
-use futures::FutureExt as _;
-use futures::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// The longest time that a call waits out an endpoint's rate limit, which other clients at the same
 /// IP address may have used up.
 const RATE_LIMIT_WAIT_MAX: Duration = Duration::from_secs(5);
-
-/// An [`Endpoint`] for a [`Sender`](crate::send::Sender), which makes payments. After a wrong
-/// answer or a permanent error the round fails over, and it gives up once every endpoint has been
-/// tried.
-#[derive(Debug)]
-pub struct Round {
-    connection: Connection,
-    /// The connection's failover counter at the time of the last request. It prevents a second
-    /// failover if another user of the connection has already failed over.
-    turn: AtomicU64,
-    /// The number of endpoints that have not been tried yet.
-    others: AtomicUsize,
-}
-
-impl Round {
-    /// Creates a round that begins at the connection's current endpoint.
-    pub fn new(connection: &Connection) -> Round {
-        let (turn, others) = (connection.turn().into(), (connection.endpoint_count() - 1).into());
-        Round { connection: connection.clone(), turn, others }
-    }
-}
-
-impl Endpoint for Round {
-    /// Sends `query`. A submission or a wait for an outcome gets one attempt, and any other query
-    /// gets one attempt for each endpoint.
-    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Value>> {
-        let (method, params) = query.request();
-        let attempt = async move {
-            let call = || {
-                self.turn.store(self.connection.turn(), Relaxed);
-                self.connection.call(method, &params)
-            };
-            match query {
-                // Make a single attempt, because the sender retries these queries itself, within
-                // its own deadline.
-                Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..) => call().await,
-                _ => self.connection.once_each(call).await,
-            }
-        };
-        attempt.boxed()
-    }
-
-    /// Switches to the next endpoint. Returns `false` once every endpoint has been tried.
-    fn fail_over(&self) -> bool {
-        self.connection.fail_over(self.turn.load(Relaxed));
-        self.others.fetch_update(Relaxed, Relaxed, |others| others.checked_sub(1)).is_ok()
-    }
-}
 
 impl Connection {
     /// Makes a JSON-RPC call. After an error that another endpoint might not return, it retries at
@@ -99,6 +46,8 @@ impl Connection {
     }
 
     /// Makes a call that must not run twice. It is repeated only if the rate limit has refused it.
+    /// An attempt of several calls needs that too, because its first call would otherwise use up
+    /// the allowance each time.
     pub async fn call_once(&self, method: &str, params: &Value) -> Result<Value> {
         within_rate_limit(|| self.call(method, params)).await
     }

@@ -1,8 +1,8 @@
-//! Calls that change an object.
+//! Calls without a request id.
 
 use crate::stand_in::*;
 use serde_json::{Value, json};
-use smt_client::{Connection, Key, SharedObject, Signer, Signing};
+use smt_client::{Key, SharedObject, Signer, Signing};
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
@@ -103,42 +103,21 @@ async fn closing_tells_a_signed_call_from_one_that_waits() {
 }
 
 #[tokio::test]
-async fn a_cancelled_call_is_finished_from_the_journal() {
-    let (folder, silent, honest) =
-        (tempfile::tempdir().unwrap(), silent().await, StandIn::new(|_| None).await);
-    let [before, after] = [&silent, &honest]
-        .map(|at| Connection::builder([&at.url]).journal(folder.path()).build().unwrap());
-    let call = tokio::spawn(object(&before).change::<(u8,)>(1, &[&5u8]));
-    silent.sees(SUBMIT, 1).await;
-    assert_eq!(after.open_calls().await, Ok(Vec::new()), "it is being sent");
-    call.abort();
-    assert!(call.await.is_err());
-
-    let [(open, outcome)] = after.finish_calls().await.unwrap().try_into().unwrap();
-    assert_eq!((open.object, outcome.unwrap().answer), (address(), vec![0x81, 5]));
-    assert_eq!(honest.calls(SUBMIT), silent.calls(SUBMIT));
-    assert_eq!(echo(&object(&after), 6).await, Ok(6));
-    assert_eq!(after.open_calls().await, Ok(Vec::new()));
-}
-
-#[tokio::test]
-async fn awaiting_a_call_whose_outcome_is_pruned_leaves_it_to_its_caller() {
-    let pruned = |call: &Value| vec![error(call, json!({ "kind": "pruned", "retryable": false }))];
-    let forgetful =
-        StandIn::new(move |call| (call["method"] == SUBMIT).then(|| pruned(call))).await;
-    let (folder, silent) = (tempfile::tempdir().unwrap(), silent().await);
-    let [before, after] = [&silent, &forgetful]
-        .map(|at| Connection::builder([&at.url]).journal(folder.path()).build().unwrap());
-    let call = tokio::spawn(object(&before).change::<(u8,)>(1, &[&5u8]));
-    silent.sees(SUBMIT, 1).await;
-    call.abort();
-    assert!(call.await.is_err());
-
-    let open = after.open_calls().await.unwrap();
-    assert_eq!(after.await_call(&open[0]).await, Ok(None));
-    assert_eq!(after.open_calls().await.unwrap(), open);
-    assert_eq!(after.finish_call(&open[0]).await.unwrap_err().kind, "outcome_unknown");
-    assert_eq!(after.open_calls().await, Ok(Vec::new()));
+async fn after_a_call_that_was_turned_away_the_next_takes_a_new_lane() {
+    let stand_in = StandIn::new(|call| {
+        let is_first = call["method"] == SUBMIT
+            && *submitted(&call["params"]).operation.arguments == [0x81, 1];
+        is_first.then(|| {
+            vec![error(call, json!({ "kind": "no_gas", "retryable": false, "final": true }))]
+        })
+    })
+    .await;
+    let object = object(&stand_in.connection());
+    let error = echo(&object, 1).await.unwrap_err();
+    assert!(error.is(&["no_gas"]) && !error.is_final);
+    assert_eq!(echo(&object, 2).await, Ok(2));
+    let lanes = stand_in.calls(SUBMIT).into_iter().map(|params| submitted(&params).operation.lane);
+    assert_eq!(lanes.collect::<BTreeSet<_>>().len(), 2);
 }
 
 #[tokio::test]

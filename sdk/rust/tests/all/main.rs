@@ -7,4 +7,5 @@ mod payments;
 mod paynode;
 mod stand_in;
 mod trust;
+mod verdicts;
 mod watches;

@@ -1,154 +1,255 @@
-//! Payments despite faults: whatever the endpoint does, the wallet never signs two payments with
-//! one seq, and reports a payment as paid only with a receipt.
+//! Payments despite faults: an id pays at most once, and only a receipt settles it.
 
 use crate::paynode::{Fault, PayNode, payer};
-use crate::stand_in::LONG;
+use crate::stand_in::{LONG, SHORT, StandIn, denial};
+use futures::future::try_join_all;
 use proptest::prelude::*;
 use smt_api::schema::Stage;
 use smt_api::{ErrorKind, RpcError};
 use smt_client::blocking::block_on;
-use smt_client::endpoint::Endpoint;
-use smt_client::journal::{Journal, JournalError, PlanError};
-use smt_client::send::{Patience, Progress, Request, SendError, Sender, Sent};
-use smt_client::{Key, Network};
-use smt_ledger::history::Fate;
-use smt_types::genesis::{Ancestor, Predecessor};
-use smt_types::{Address, Amount, Bounded, Seq};
-use std::path::Path;
-use std::time::Duration;
+use smt_client::{
+    Address, Connection, Error, Key, Network, Payment, Payout, Prefix, RequestId, RequestStatus,
+    Result, State, Wallet, new_id,
+};
+use smt_types::{Amount, Seq, SignedPayment};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 
-/// One try, no waiting.
-const ONCE: Duration = Duration::ZERO;
-
-fn request(amount: u64) -> Request {
-    Request::new(Address([9; 32]), Amount(amount), b"hi".to_vec())
+pub fn payee() -> Address {
+    Address::new(Prefix::Dev, smt_types::Address([9; 32]))
 }
 
-/// The node's network, with its hand-overs stored in `dir`.
-pub fn network(dir: &Path, node: &PayNode) -> Network {
-    Network::trusted(node.genesis.clone(), node.genesis_hash()).stored_in(dir)
+/// A node, and an honest endpoint in front of it.
+pub async fn honest() -> (Arc<PayNode>, StandIn) {
+    let node = Arc::new(PayNode::new(7, 0));
+    let endpoint = StandIn::before(&node, |_, _| None).await;
+    (node, endpoint)
 }
 
-fn journal(dir: &Path, node: &PayNode) -> Journal {
-    Journal::open(dir, node.genesis.network, payer().public().address())
+/// The funded account's wallet on a new device.
+pub fn wallet(endpoints: &[&StandIn]) -> Wallet {
+    let connection = Connection::new(endpoints.iter().map(|endpoint| &endpoint.url)).unwrap();
+    Wallet::new(&connection.with_timeout(LONG), &Key::from(payer()))
 }
 
-pub fn sender<'a>(dir: &Path, endpoint: &'a dyn Endpoint, network: &'a Network) -> Sender<'a> {
-    let journal = Journal::open(dir, network.genesis().network, payer().public().address());
-    Sender { endpoint, network, journal, on_resend: &|_, _| {} }
+pub async fn pay(wallet: &Wallet, amount: u64, id: RequestId) -> Result<Payment> {
+    wallet.pay(payee(), amount, "", id, None).await
 }
 
-pub fn run(
-    dir: &Path,
-    node: &PayNode,
-    request: &Request,
-    wait: Progress,
-    time: Duration,
-) -> Result<Sent, SendError> {
-    let network = network(dir, node);
-    let sender = sender(dir, node, &network);
-    let outcome = block_on(sender.send(&Key::from(payer()), request, Patience::new(wait, time)));
-    if let Ok(sent) = &outcome {
-        // What the command does once it has printed.
-        sender.journal.reported(sent.entry.seq()).unwrap();
-    }
-    outcome
+/// A payment that a cold key has signed.
+pub fn signed(node: &PayNode, seq: u64, amount: u64, request: RequestId) -> SignedPayment {
+    let (network, key) = (node.genesis.network, payer());
+    let blank =
+        smt_types::Payment::new(network, key.public(), Seq(seq), payee().raw(), Amount(amount));
+    smt_types::Payment { request, ..blank }.sign(&key)
 }
 
-fn pay(dir: &Path, node: &PayNode, amount: u64) -> Result<Sent, SendError> {
-    run(dir, node, &request(amount), Progress::Final, ONCE)
+/// The amounts of the payments that the node has applied.
+pub fn amounts(node: &PayNode) -> Vec<u64> {
+    node.applied().iter().map(|signed| signed.payment.amount.0).collect()
 }
 
-#[test]
-fn payment_is_paid_with_a_receipt_that_verifies_and_is_kept() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    for amount in [5, 6] {
-        let sent = pay(dir.path(), &node, amount).unwrap();
-        let paid = sent.paid.unwrap();
-        assert_eq!((sent.stage, paid.epoch, sent.resumed), (Progress::Final, 4, false));
-        let network = network(dir.path(), &node);
-        let kept = journal(dir.path(), &node).receipt(sent.entry.seq()).unwrap();
-        assert_eq!(kept, Some(paid.receipt));
-        assert!(network.verify(&kept.unwrap()).is_ok());
-    }
-    // The same request after its outcome was told is a second payment.
-    assert!(!pay(dir.path(), &node, 6).unwrap().resumed);
+/// The error's kind, and whether it is final.
+pub fn failure<T: std::fmt::Debug>(result: Result<T>) -> (String, bool) {
+    let Error { kind, is_final, .. } = result.unwrap_err();
+    (kind, is_final)
+}
+
+fn payouts(amounts: impl IntoIterator<Item = u64>) -> Vec<Payout> {
+    let payout = |amount| Payout { payee: payee(), amount, memo: Vec::new(), id: new_id() };
+    amounts.into_iter().map(payout).collect()
+}
+
+#[tokio::test]
+async fn an_id_pays_once_from_any_device_and_only_its_own_terms() {
+    let ((node, endpoint), id) = (honest().await, new_id());
+    let first = pay(&wallet(&[&endpoint]), 5, id).await.unwrap();
+    assert_eq!((first.request_id, first.state, first.replayed), (Some(id), State::Paid, false));
+    let again = pay(&wallet(&[&endpoint]), 5, id).await.unwrap();
+    assert_eq!((&again.receipt, again.replayed), (&first.receipt, true));
+
+    let error = pay(&wallet(&[&endpoint]), 6, id).await.unwrap_err();
+    assert!(error.is(&["id_mismatch"]) && error.is_final);
     assert_eq!(
-        node.applied().iter().map(|signed| signed.payment.amount.0).collect::<Vec<_>>(),
-        [5, 6, 6]
+        (&*error.details["request_id"], &*error.details["signed"]),
+        (&*id.to_string(), "false")
     );
+    assert_eq!(error.payment.unwrap().id, first.id);
+    assert_eq!(node.shown(), 1);
+}
+
+#[tokio::test]
+async fn equal_payments_at_once_are_as_many_payments_and_take_turns() {
+    let (node, endpoint) = honest().await;
+    let wallet = wallet(&[&endpoint]);
+    try_join_all((0..10).map(|_| wallet.pay(payee(), 5, "", None, None))).await.unwrap();
+    assert_eq!(amounts(&node), [5; 10]);
     node.assert_one_payment_per_seq();
 }
 
-#[test]
-fn lost_request_or_reply_is_taken_up_by_the_same_command() {
-    for fault in [Fault::LoseRequest, Fault::LoseReply] {
-        let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-        node.fault([fault]);
-        assert!(matches!(
-            pay(dir.path(), &node, 5),
-            Err(SendError::Unfinished { seq: Seq(0), .. })
-        ));
-        let sent = pay(dir.path(), &node, 5).unwrap();
-        assert!(sent.resumed);
-        assert_eq!(node.applied().len(), 1);
-        assert!(!pay(dir.path(), &node, 5).unwrap().resumed);
-        assert_eq!(node.applied().len(), 2);
-        node.assert_one_payment_per_seq();
+#[tokio::test]
+async fn devices_that_pay_one_list_at_once_pay_each_payout_once() {
+    let ((node, endpoint), list) = (honest().await, payouts(1..=20));
+    let lists = [list.clone(), list.iter().rev().cloned().collect(), list[5..].to_vec()];
+    let device = async |list: &Vec<Payout>| wallet(&[&endpoint]).pay_many(list).await;
+    let results = try_join_all(lists.iter().map(device)).await.unwrap();
+    for (payout, result) in lists.iter().flatten().zip(results.into_iter().flatten()) {
+        assert_eq!(result.unwrap().request_id, Some(payout.id));
     }
+    assert_eq!((amounts(&node).len(), amounts(&node).iter().sum()), (20, 210u64));
 }
 
-#[test]
-fn patient_command_sends_until_it_works() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let busy = RpcError::new(ErrorKind::Overloaded, "busy");
-    node.fault([Fault::LoseReply, Fault::Answer(busy), Fault::Only(Stage::Certified)]);
-    let sent = run(dir.path(), &node, &request(5), Progress::Final, LONG).unwrap();
-    assert_eq!((sent.stage, node.shown(), node.applied().len()), (Progress::Final, 4, 1));
+#[tokio::test]
+async fn a_payment_whose_seq_is_void_is_signed_again() {
+    let ((node, endpoint), id) = (honest().await, new_id());
+    node.void_next(&signed(&node, 0, 5, id));
+    assert_eq!(pay(&wallet(&[&endpoint]), 5, id).await.unwrap().seq, 1);
 }
 
-#[test]
-fn again_pays_once_more_but_first_what_is_in_the_way() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    node.fault([Fault::LoseRequest]);
-    pay(dir.path(), &node, 5).unwrap_err();
-    let sent =
-        run(dir.path(), &node, &Request { again: true, ..request(5) }, Progress::Final, ONCE)
-            .unwrap();
-    assert_eq!((sent.entry.seq(), sent.resent.len()), (Seq(1), 1));
-    assert_eq!(node.applied().len(), 2);
+#[tokio::test]
+async fn a_rate_limit_that_admits_every_other_request_starves_no_payment() {
+    let (node, is_limited) = (Arc::new(PayNode::new(7, 0)), AtomicBool::new(false));
+    let mut refusal = denial("rate_limited");
+    refusal["error"]["data"]["retryable"] = true.into();
+    refusal["error"]["data"]["details"]["retry_after_ms"] = "10".into();
+    let limit = move |method: &str, _: &serde_json::Value| {
+        let is_counted = ["smt_getRequests", "smt_submitTransaction"].contains(&method);
+        (is_counted && is_limited.fetch_not(SeqCst)).then(|| refusal.clone())
+    };
+    pay(&wallet(&[&StandIn::before(&node, limit).await]), 5, new_id()).await.unwrap();
 }
 
-#[test]
-fn nothing_new_is_signed_while_an_earlier_payment_has_no_outcome() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let unavailable = RpcError::new(ErrorKind::ShardUnavailable, "no quorum");
-    node.fault([Fault::LoseRequest, Fault::LoseRequest, Fault::Answer(unavailable)]);
-    pay(dir.path(), &node, 5).unwrap_err();
+#[tokio::test]
+async fn a_cancellation_tells_which_came_first() {
+    let ((node, endpoint), [paid, unpaid]) = (honest().await, [new_id(), new_id()]);
+    let wallet = wallet(&[&endpoint]);
+    pay(&wallet, 5, paid).await.unwrap();
+    assert_eq!(wallet.cancel(paid).await.unwrap().state, State::Paid);
     for _ in 0..2 {
-        assert!(matches!(pay(dir.path(), &node, 6), Err(SendError::InTheWay { seq: Seq(0), .. })));
+        assert_eq!(wallet.cancel(unpaid).await.unwrap().state, State::Cancelled);
     }
-    assert_eq!(journal(dir.path(), &node).seqs().unwrap().len(), 1);
-    let sent = pay(dir.path(), &node, 6).unwrap();
-    assert_eq!((sent.entry.seq(), sent.resent.len()), (Seq(1), 1));
-    node.assert_one_payment_per_seq();
+    assert_eq!(failure(pay(&wallet, 5, unpaid).await), ("cancelled".into(), true));
+    assert_eq!(amounts(&node), [5, 0]);
 }
 
-#[test]
-fn receipt_that_proves_nothing_is_not_a_payment() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    node.fault([Fault::BadReceipt]);
-    assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Unproven { .. })));
-    assert_eq!(journal(dir.path(), &node).receipt(Seq(0)).unwrap(), None);
-    assert!(pay(dir.path(), &node, 5).unwrap().resumed);
-    node.fault([Fault::OtherReceipt]);
-    assert!(matches!(pay(dir.path(), &node, 6), Err(SendError::Confused { .. })));
+#[tokio::test]
+async fn a_cancellation_overtakes_the_payment_that_is_stuck() {
+    let (node, id) = (Arc::new(PayNode::new(7, 0)), new_id());
+    let withheld = hex::encode(smt_types::Canonical::to_bytes(&signed(&node, 0, 5, id)));
+    let withhold = move |_: &str, params: &serde_json::Value| {
+        (params["payment"] == *withheld).then(|| denial("overloaded"))
+    };
+    let endpoint = StandIn::before(&node, withhold).await;
+    let wallet = wallet(&[&endpoint]);
+    let cancel = async {
+        endpoint.sees("smt_submitTransaction", 1).await;
+        wallet.cancel(id).await.unwrap().state
+    };
+    let (paid, state) = tokio::join!(pay(&wallet, 5, id), cancel);
+    assert_eq!((failure(paid), state), (("cancelled".into(), true), State::Cancelled));
+}
+
+#[tokio::test]
+async fn an_id_that_is_too_old_is_not_signed_but_can_be_revoked() {
+    let ((node, endpoint), old) = (honest().await, RequestId::new(1_000_000, [0; 10]));
+    let wallet = wallet(&[&endpoint]);
+    node.forget(old);
+    assert_eq!(failure(pay(&wallet, 5, old).await), ("too_old".into(), false));
+    assert_eq!(failure(wallet.cancel(old).await), ("too_old".into(), false));
+    assert_eq!(node.shown(), 0);
+    assert_eq!(wallet.revoke(old).await.unwrap().state, State::Revoked);
+
+    // A revocation does not prove that the id has never paid.
+    let id = new_id();
+    wallet.revoke(id).await.unwrap();
+    assert_eq!(failure(pay(&wallet, 5, id).await), ("revoked".into(), false));
+}
+
+#[tokio::test]
+async fn hopeless_requests_are_refused_before_anything_is_signed() {
+    let (node, endpoint) = honest().await;
+    let wallet = wallet(&[&endpoint]);
+    let (own, foreign) = (wallet.address().await.unwrap(), Key::make().address(Prefix::Test));
+    for (payee, amount, memo, id, kind, is_final) in [
+        (payee(), 0, 0, new_id(), "amount_zero", true),
+        (own, 1, 0, new_id(), "self_payment", true),
+        (payee(), 1, 65, new_id(), "memo_too_long", true),
+        (foreign, 1, 0, new_id(), "wrong_prefix", true),
+        (payee(), 1, 0, RequestId::NIL, "bad_id", true),
+        (payee(), 1_001, 0, new_id(), "insufficient_funds", false),
+    ] {
+        let result = wallet.pay(payee, amount, vec![b'x'; memo], id, None).await;
+        assert_eq!(failure(result), (kind.into(), is_final));
+    }
+    let twice = [payouts([1]).remove(0)].into_iter().cycle().take(2).collect::<Vec<_>>();
+    assert_eq!(wallet.pay_many(&twice).await.unwrap_err().details["index"], "1");
+    assert_eq!(node.shown(), 0);
+}
+
+#[tokio::test]
+async fn in_a_list_a_spent_id_fails_alone_but_a_shortfall_stops_all() {
+    let ((node, endpoint), mut list) = (honest().await, payouts([1, 2, 3, 600, 500]));
+    let wallet = wallet(&[&endpoint]);
+    list[0].id = RequestId::new(1_000_000, [0; 10]);
+    node.forget(list[0].id);
+    wallet.cancel(list[1].id).await.unwrap();
+    pay(&wallet, 4, list[2].id).await.unwrap();
+    let kinds = async || {
+        let results = wallet.pay_many(&list).await.unwrap().into_iter();
+        results
+            .map(|result| result.map_or_else(|error| error.kind, |_| "ok".into()))
+            .collect::<Vec<_>>()
+    };
+    let short = "insufficient_funds";
+    assert_eq!(kinds().await, ["too_old", "cancelled", "id_mismatch", short, short]);
+    node.credit(payer().public().address(), 104);
+    assert_eq!(kinds().await, ["too_old", "cancelled", "id_mismatch", "ok", "ok"]);
+    assert_eq!(amounts(&node), [0, 4, 600, 500]);
+}
+
+#[tokio::test]
+async fn a_long_list_needs_the_money_for_all_its_unpaid_payouts_and_no_more() {
+    let ((node, endpoint), list) = (honest().await, payouts([1; 1_002]));
+    let wallet = wallet(&[&endpoint]);
+    pay(&wallet, 1, list[1_001].id).await.unwrap();
+    let results = wallet.pay_many(&list).await.unwrap();
+    assert_eq!((results.iter().flatten().count(), node.shown()), (1, 1));
+    node.credit(payer().public().address(), 2);
+    assert!(wallet.pay_many(&list).await.unwrap().iter().all(Result::is_ok));
+    assert_eq!(node.shown(), 1_002);
+}
+
+#[tokio::test]
+async fn a_final_payment_is_paid_even_if_more_was_waited_for() {
+    let ((_node, endpoint), id) = (honest().await, new_id());
+    let wallet = wallet(&[&endpoint]);
+    pay(&wallet, 5, id).await.unwrap();
+    let hurried = wallet.with_timeout(3 * SHORT);
+    let error = hurried.pay(payee(), 5, "", id, smt_client::Stage::Credited).await.unwrap_err();
+    assert!(error.is(&["paid"]) && !error.is_final && error.payment.is_some(), "{error}");
+}
+
+#[tokio::test]
+async fn a_cold_keys_payment_is_signed_again_with_its_id_if_its_seq_is_gone() {
+    let ((node, endpoint), id) = (honest().await, new_id());
+    let connection = endpoint.connection();
+    connection.submit(&signed(&node, 0, 1, RequestId::NIL)).await.unwrap();
+    let error = connection.submit(&signed(&node, 0, 5, id)).await.unwrap_err();
+    assert!(error.is(&["seq_used"]) && !error.is_final && error.details["next_seq"] == "1");
+
+    let paid = connection.submit(&signed(&node, 1, 5, id)).await.unwrap();
+    let earlier = connection.submit(&signed(&node, 0, 5, id)).await.unwrap();
+    assert_eq!((&earlier.id, earlier.replayed, paid.replayed), (&paid.id, true, false));
+    let other = connection.submit(&signed(&node, 2, 6, id)).await;
+    assert_eq!(failure(other), ("id_mismatch".into(), true));
+    let found = connection.requests(paid.payer, &[id, new_id()]).await.unwrap();
+    assert_eq!(found.statuses, [RequestStatus::Used(paid.into()), RequestStatus::Unused]);
 }
 
 #[test]
 fn receipt_fails_with_any_bit_flipped() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let receipt = pay(dir.path(), &node, 5).unwrap().paid.unwrap().receipt;
+    let node = PayNode::new(7, 0);
+    let receipt = node.make_receipt(&signed(&node, 0, 5, new_id()));
     let network = |node: &PayNode| Network::trusted(node.genesis.clone(), Default::default());
     let own = network(&node);
     // One bit of every byte here; the types' own tests try all bits.
@@ -159,298 +260,6 @@ fn receipt_fails_with_any_bit_flipped() {
     }
     assert!(network(&PayNode::new(7, 1)).verify(&receipt).is_err());
     assert!(own.verify(&receipt).is_ok());
-}
-
-#[test]
-fn final_payment_is_paid_even_if_more_was_waited_for() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    node.fault([Fault::Only(Stage::Final)]);
-    let outcome = run(dir.path(), &node, &request(5), Progress::Credited, ONCE);
-    assert!(
-        matches!(outcome, Err(SendError::Unfinished { stage: Some(Progress::Final), .. })),
-        "{outcome:?}"
-    );
-    assert!(journal(dir.path(), &node).receipt(Seq(0)).unwrap().is_some());
-}
-
-#[test]
-fn certified_is_not_paid() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    node.fault([Fault::Only(Stage::Certified)]);
-    let outcome = pay(dir.path(), &node, 5);
-    assert!(matches!(outcome, Err(SendError::Unfinished { stage: Some(Progress::Certified), .. })));
-    assert!(journal(dir.path(), &node).note(Seq(0)).unwrap().is_certified);
-}
-
-#[test]
-fn seq_taken_by_another_payment_is_told_once_and_then_passed() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    // The same key in a second wallet.
-    let elsewhere = tempfile::tempdir().unwrap();
-    node.fault([Fault::LoseRequest]);
-    pay(dir.path(), &node, 5).unwrap_err();
-    pay(elsewhere.path(), &node, 6).unwrap();
-    assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Dead { seq: Seq(0), .. })));
-    journal(dir.path(), &node).reported(Seq(0)).unwrap();
-    let sent = pay(dir.path(), &node, 5).unwrap();
-    assert_eq!((sent.entry.seq(), sent.resumed), (Seq(1), false));
-}
-
-#[test]
-fn refused_payment_keeps_its_seq_and_is_sent_again_as_it_is() {
-    let strange = RpcError::new(ErrorKind::BadEncoding, "not a payment");
-    for fault in [Fault::Answer(strange), Fault::End(Stage::Rejected)] {
-        let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-        node.fault([fault.clone(), fault]);
-        let outcome = run(dir.path(), &node, &request(5), Progress::Final, LONG);
-        assert!(matches!(outcome, Err(SendError::Rejected { seq: Seq(0), .. })));
-        assert!(matches!(pay(dir.path(), &node, 6), Err(SendError::InTheWay { seq: Seq(0), .. })));
-        assert!(pay(dir.path(), &node, 5).unwrap().resumed);
-        node.assert_one_payment_per_seq();
-    }
-}
-
-#[test]
-fn void_ends_a_payment_and_expired_does_not() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    node.fault([Fault::LoseRequest]);
-    pay(dir.path(), &node, 5).unwrap_err();
-    node.void_next(&journal(dir.path(), &node).entry(Seq(0)).unwrap().unwrap().signed);
-    node.fault([Fault::End(Stage::Expired)]);
-    let outcome = run(dir.path(), &node, &request(5), Progress::Final, LONG);
-    assert!(
-        matches!(outcome, Err(SendError::Dead { seq: Seq(0), fate: Fate::Void, .. })),
-        "{outcome:?}"
-    );
-    journal(dir.path(), &node).reported(Seq(0)).unwrap();
-    assert_eq!(pay(dir.path(), &node, 5).unwrap().entry.seq(), Seq(1));
-}
-
-#[test]
-fn key_used_elsewhere_goes_on_from_the_endpoints_seq() {
-    let (dir, elsewhere, node) =
-        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    for amount in 1..4 {
-        pay(elsewhere.path(), &node, amount).unwrap();
-    }
-    assert_eq!(pay(dir.path(), &node, 9).unwrap().entry.seq(), Seq(3));
-    node.assert_one_payment_per_seq();
-}
-
-#[test]
-fn endpoint_that_is_behind_cannot_make_us_sign_a_used_seq() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    pay(dir.path(), &node, 1).unwrap();
-    pay(dir.path(), &node, 2).unwrap();
-    node.claim_next_seq(Some(0));
-    assert_eq!(pay(dir.path(), &node, 3).unwrap().entry.seq(), Seq(2));
-    // Signed far ahead by the user's word: held by the node; nothing is signed below it without his
-    // word either.
-    run(dir.path(), &node, &Request { seq: Some(Seq(9)), ..request(4) }, Progress::Final, ONCE)
-        .unwrap_err();
-    let gap = PlanError::Gap { missing: Seq(3), held: Seq(9) };
-    assert!(matches!(pay(dir.path(), &node, 5), Err(SendError::Plan(found)) if found == gap));
-    let asked = Request { seq: Some(Seq(3)), ..request(5) };
-    assert_eq!(run(dir.path(), &node, &asked, Progress::Final, ONCE).unwrap().entry.seq(), Seq(3));
-    let used = Request { seq: Some(Seq(1)), ..request(8) };
-    assert!(matches!(
-        run(dir.path(), &node, &used, Progress::Final, ONCE),
-        Err(SendError::Plan(PlanError::Used { .. }))
-    ));
-    node.assert_one_payment_per_seq();
-}
-
-#[test]
-fn hopeless_requests_are_refused_before_anything_is_signed() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let own = payer().public().address();
-    let cases = [
-        (Request { amount: Amount(0), ..request(0) }, ErrorKind::AmountZero),
-        (Request { payee: own, ..request(1) }, ErrorKind::SelfPayment),
-        (Request { memo: vec![b'x'; 65], ..request(1) }, ErrorKind::MemoTooLong),
-        (request(1_001), ErrorKind::InsufficientFunds),
-    ];
-    for (request, kind) in cases {
-        let outcome = run(dir.path(), &node, &request, Progress::Final, ONCE);
-        assert!(
-            matches!(&outcome, Err(SendError::Refused { kind: found, .. }) if *found == kind.word()),
-            "{outcome:?}"
-        );
-    }
-    assert_eq!(node.shown(), 0);
-    assert!(journal(dir.path(), &node).seqs().unwrap().is_empty());
-}
-
-#[test]
-fn submitting_another_payment_at_a_seq_of_ours_is_refused() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let sent = pay(dir.path(), &node, 5).unwrap();
-    let network = network(dir.path(), &node);
-    let sender = sender(dir.path(), &node, &network);
-    let mut other = sent.entry.signed.payment.clone();
-    other.amount = Amount(6);
-    let outcome =
-        block_on(sender.submit(&other.sign(&payer()), Patience::new(Progress::Final, ONCE)));
-    assert!(matches!(outcome, Err(SendError::Journal(JournalError::OtherPayment { .. }))));
-    // The same bytes again are always fine.
-    assert!(
-        block_on(sender.submit(&sent.entry.signed, Patience::new(Progress::Final, ONCE))).is_ok()
-    );
-    node.assert_one_payment_per_seq();
-}
-
-#[test]
-fn two_processes_paying_at_once_take_turns() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    std::thread::scope(|scope| {
-        for wallet in 0..4u64 {
-            let (dir, node) = (dir.path(), &node);
-            scope.spawn(move || {
-                for n in 0..3 {
-                    run(dir, node, &request(1 + wallet * 3 + n), Progress::Final, LONG).unwrap();
-                }
-            });
-        }
-    });
-    let mut amounts: Vec<_> = node.applied().iter().map(|signed| signed.payment.amount.0).collect();
-    amounts.sort_unstable();
-    assert_eq!(amounts, (1..=12).collect::<Vec<_>>());
-    node.assert_one_payment_per_seq();
-}
-
-fn keyed(key: &str, amount: u64) -> Request {
-    Request { idempotency_key: Some(key.into()), ..request(amount) }
-}
-
-#[test]
-fn idempotency_key_stands_for_one_payment_for_ever() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let send = |request: &Request, time| run(dir.path(), &node, request, Progress::Final, time);
-    node.fault([Fault::LoseReply]);
-    send(&keyed("a", 5), ONCE).unwrap_err();
-    // Equal terms without the key, or with another, are other payments.
-    assert!(!send(&request(5), ONCE).unwrap().resumed);
-    let at_once: Vec<_> = std::thread::scope(|scope| {
-        let threads: Vec<_> =
-            (0..4).map(|_| scope.spawn(|| send(&keyed("b", 5), LONG).unwrap())).collect();
-        threads.into_iter().map(|thread| thread.join().unwrap()).collect()
-    });
-    assert!(at_once.iter().all(|sent| sent.entry.seq() == Seq(2)));
-    assert_eq!(at_once.iter().filter(|sent| !sent.resumed).count(), 1);
-    for _ in 0..2 {
-        let sent = send(&keyed("a", 5), ONCE).unwrap();
-        assert_eq!((sent.entry.seq(), sent.resumed), (Seq(0), true));
-    }
-    assert!(matches!(send(&keyed("a", 6), ONCE), Err(SendError::Mismatch { seq: Seq(0), .. })));
-    for bad in [String::new(), "x".repeat(256)] {
-        assert!(matches!(
-            send(&keyed(&bad, 5), ONCE),
-            Err(SendError::Refused { kind: "invalid_value", .. })
-        ));
-    }
-    assert_eq!(node.applied().len(), 3);
-}
-
-#[test]
-fn idempotency_key_of_a_void_payment_pays_at_the_next_seq() {
-    let (dir, phone, node) =
-        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let send = |dir: &Path| {
-        run(dir, &node, &keyed("a", 5), Progress::Final, ONCE)
-            .map(|sent| (sent.entry.seq(), sent.resumed))
-    };
-    node.fault([Fault::LoseRequest]);
-    send(dir.path()).unwrap_err();
-    node.void_next(&journal(dir.path(), &node).entry(Seq(0)).unwrap().unwrap().signed);
-    assert_eq!(send(dir.path()).unwrap(), (Seq(1), false));
-    assert_eq!([send(dir.path()).unwrap(), send(phone.path()).unwrap()], [(Seq(1), true); 2]);
-    assert!(journal(dir.path(), &node).open_entries().unwrap().is_empty());
-}
-
-#[test]
-fn old_next_seq_gets_no_idempotency_key_paid_twice() {
-    let (laptop, phone, node) =
-        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let send = |dir: &Path, key| run(dir, &node, &keyed(key, 5), Progress::Final, ONCE).unwrap();
-    let paid = ["a", "b", "c"].map(|key| send(laptop.path(), key).entry);
-    node.claim_next_seq(Some(0));
-    // The phone loses seqs 0 and 1, and signs the laptop's very payment at seq 2. So it has no
-    // place for the other two.
-    assert_eq!(send(phone.path(), "c").entry, paid[2]);
-    assert_eq!([send(phone.path(), "a").entry, send(phone.path(), "b").entry], paid[..2]);
-    assert_eq!(node.applied().len(), 3);
-}
-
-#[test]
-fn submitted_payment_of_another_device_keeps_its_idempotency_key() {
-    let (laptop, phone, node) =
-        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let send = |dir: &Path, key| {
-        run(dir, &node, &keyed(key, 5), Progress::Final, ONCE).unwrap().entry.signed
-    };
-    let signed = send(laptop.path(), "a");
-    let network = network(phone.path(), &node);
-    block_on(
-        sender(phone.path(), &node, &network).submit(&signed, Patience::new(Progress::Final, ONCE)),
-    )
-    .unwrap();
-    send(phone.path(), "b");
-    assert_eq!(send(phone.path(), "a"), signed);
-    assert_eq!(node.applied().len(), 2);
-}
-
-#[test]
-fn search_needs_the_receipts_of_other_devices_within_its_period_only() {
-    let (laptop, phone, node) =
-        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let send = |dir: &Path, key: &str| run(dir, &node, &keyed(key, 1), Progress::Final, ONCE);
-    for seq in 0..20 {
-        node.prune_below(seq);
-        send(laptop.path(), &seq.to_string()).unwrap();
-    }
-    assert!(matches!(send(phone.path(), "new"), Err(SendError::Unsearched { seq: Seq(18), .. })));
-    // A day can have more epochs than seconds.
-    node.idle(2 * 86_400);
-    assert!(matches!(send(phone.path(), "new"), Err(SendError::Unsearched { .. })));
-    assert!(journal(phone.path(), &node).seqs().unwrap().is_empty());
-    node.idle(86_400);
-    node.prune_below(20);
-    assert_eq!(send(phone.path(), "new").unwrap().entry.seq(), Seq(20));
-    let longer = Request { idempotency_period: Duration::MAX, ..keyed("newer", 1) };
-    assert!(matches!(
-        run(phone.path(), &node, &longer, Progress::Final, ONCE),
-        Err(SendError::Unsearched { .. })
-    ));
-}
-
-#[test]
-fn search_ends_at_a_restart_only_with_an_old_receipt() {
-    for is_paid in [false, true] {
-        let (laptop, phone) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (old, new) = (PayNode::new(7, 0), PayNode::new(8, 0));
-        let ancestor = Ancestor { network: old.genesis.network, genesis_hash: old.genesis_hash() };
-        let mut genesis = new.genesis.clone();
-        genesis.predecessor = Some(Box::new(Predecessor {
-            ancestors: Bounded::truncated(vec![ancestor]),
-            starts: Bounded::truncated(Vec::new()),
-            last_headers: Bounded::truncated(Vec::new()),
-            report: smt_types::Digest::default(),
-            pool: None,
-        }));
-        let [before, after] =
-            [&old, &new].map(|node| laptop.path().join(node.genesis.network.to_string()));
-        old.fault((!is_paid).then_some(Fault::LoseRequest));
-        assert_eq!(pay(&before, &old, 1).is_ok(), is_paid);
-        // Seq 0 is used on the new network, and the node does not show by which payment.
-        pay(phone.path(), &new, 1).unwrap();
-        new.prune_below(1);
-        let network = Network::trusted(genesis, new.genesis_hash());
-        let (sender, patience) =
-            (sender(&after, &new, &network), Patience::new(Progress::Final, ONCE));
-        let sent = block_on(sender.send(&Key::from(payer()), &keyed("rent", 5), patience));
-        assert_eq!(matches!(sent, Err(SendError::Unsearched { .. })), !is_paid);
-        assert_eq!(new.applied().len(), if is_paid { 2 } else { 1 });
-    }
 }
 
 #[test]
@@ -498,30 +307,19 @@ fn any_fault() -> impl Strategy<Value = Fault> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 12, ..ProptestConfig::default() })]
 
-    /// Any run of faults and of claims about the next seq; the user repeats each command until it
-    /// says paid. Then every wish was paid exactly once.
+    /// Whatever goes wrong with its submissions, each wish is paid exactly once.
     #[test]
     fn every_wish_is_paid_once_through_any_faults(
         wishes in proptest::collection::vec((1u64..4, proptest::collection::vec(any_fault(), 0..4)), 1..5),
-        behind in any::<bool>(),
     ) {
-        let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+        let (node, endpoint) = block_on(honest());
+        let wallet = wallet(&[&endpoint]);
         for (amount, faults) in &wishes {
             node.fault(faults.clone());
-            if behind {
-                node.claim_next_seq(Some(0));
-            }
-            let mut tries = 0;
-            while pay(dir.path(), &node, *amount).is_err() {
-                tries += 1;
-                prop_assert!(tries < 12);
-            }
-            node.claim_next_seq(None);
+            prop_assert_eq!(block_on(pay(&wallet, *amount, new_id()))?.amount, *amount);
         }
-        let paid: Vec<_> = node.applied().iter().map(|signed| signed.payment.amount.0).collect();
-        prop_assert_eq!(paid, wishes.iter().map(|(amount, _)| *amount).collect::<Vec<_>>());
-        node.assert_one_payment_per_seq();
+        prop_assert_eq!(amounts(&node), wishes.iter().map(|(amount, _)| *amount).collect::<Vec<_>>());
     }
 }

@@ -1,14 +1,12 @@
 //! A node for tests of payments: one shard with three real keys that applies payments at once,
-//! returns real receipts, and simulates faults. It remembers all payments it has received, for
-//! [`PayNode::assert_one_payment_per_seq`].
+//! returns real receipts, and simulates faults. Like a real shard, it applies at most one payment
+//! with each request id.
 
-use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use smt_api::describe::Describe;
 use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Stage, Submitted};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_api::{ErrorKind, RpcError};
-use smt_client::endpoint::{Endpoint, Query};
 use smt_genesis::plan::DEVELOPMENT_NUMBERS;
 use smt_ledger::history::{Entry, Fate, SeqProof, Transactions, commitment};
 use smt_ledger::{AccountProof, StateParts};
@@ -16,14 +14,16 @@ use smt_trie::{HistoryLog, Trie};
 use smt_types::address::Hrp;
 use smt_types::batch::{self, BatchHeader, BatchPath};
 use smt_types::crypto::{JubSecretKey, SecretKey};
+use smt_types::payment::Intent;
 use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::receipt::AppliedPart;
 use smt_types::signer::Keys;
+use smt_types::verdict::{CallId, Finding, RanCall, Verdict};
 use smt_types::vote::Applied;
 use smt_types::{
     Address, Amount, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch,
     Genesis, HandOver, Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys,
-    Seq, ShardAddress, Signature, SignedPayment, Slot, SnapshotHeader,
+    RequestId, Seq, ShardAddress, Signature, SignedPayment, Slot, SnapshotHeader,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Mutex, MutexGuard};
@@ -40,24 +40,6 @@ pub enum CallError {
 impl From<RpcError> for CallError {
     fn from(error: RpcError) -> CallError {
         CallError::Rpc(error)
-    }
-}
-
-impl From<CallError> for smt_client::Error {
-    fn from(error: CallError) -> smt_client::Error {
-        let CallError::Rpc(RpcError { kind, message, retryable, stage, details }) = error else {
-            return smt_client::Error {
-                retryable: true,
-                ..smt_client::Error::new("disconnected", "no answer")
-            };
-        };
-        let stage = stage.map(|stage| stage.word().to_owned());
-        smt_client::Error {
-            retryable,
-            details,
-            stage,
-            ..smt_client::Error::new(kind.word(), message)
-        }
     }
 }
 
@@ -87,7 +69,7 @@ struct State {
     waiting: BTreeMap<(Address, Seq), SignedPayment>,
     shown: Vec<SignedPayment>,
     faults: VecDeque<Fault>,
-    /// What `smt_getAccount` says instead of the truth.
+    /// The next seq that it reports instead of the truth.
     next_seq_claimed: Option<u64>,
     /// Seqs of the funded account that were passed without a payment: what stands there has no
     /// effect.
@@ -101,10 +83,36 @@ struct State {
     is_behind: bool,
     /// It has deleted the receipts of all lower seqs.
     first_kept: u64,
-    /// Epochs that have passed without payments.
-    idle_epochs: u64,
+    /// It has forgotten the ids up to this time, in microseconds since 1970.
+    floor_us: u64,
+    /// The time of its headers, in microseconds since 1970.
+    time_us: u64,
     /// Changes its next answer to `smt_nodeInfo`, and so on.
     lies: VecDeque<fn(&mut NodeInfo)>,
+}
+
+impl State {
+    /// Returns the first applied payment of `payer` that has used up this id, unless it is nil.
+    fn user_of(&self, payer: &Address, id: RequestId) -> Option<&SignedPayment> {
+        self.applied.get(payer)?.iter().find(|SignedPayment { payment, .. }| {
+            !id.is_nil() && payment.used_id() == id && !self.void.contains(&payment.seq)
+        })
+    }
+
+    /// Refuses a payment whose id is revoked, used or forgotten.
+    fn check_id(&self, payment: &Payment) -> Result<(), RpcError> {
+        let (payer, id) = (payment.payer.address(), payment.used_id());
+        match self.user_of(&payer, id.revoked()).or(self.user_of(&payer, id)) {
+            _ if id.is_nil() => Ok(()),
+            _ if id.time_us() <= self.floor_us => {
+                Err(RpcError::new(ErrorKind::TooOld, "forgotten"))
+            }
+            Some(user) => {
+                Err(RpcError::new(ErrorKind::IdUsed, "used").with("used_by", user.payment.id()))
+            }
+            None => Ok(()),
+        }
+    }
 }
 
 /// The node.
@@ -195,7 +203,7 @@ impl PayNode {
         }
     }
 
-    /// From here on `smt_getAccount` says this next seq; `None` for the truth.
+    /// From here on it reports this next seq; `None` for the truth.
     pub fn claim_next_seq(&self, next: Option<u64>) {
         self.state().next_seq_claimed = next;
     }
@@ -208,14 +216,19 @@ impl PayNode {
         state.applied.entry(signed.payment.payer.address()).or_default().push(signed.clone());
     }
 
-    /// From here on `smt_getPayerReceipts` knows no seq below this one.
+    /// From here on `smt_getRequests` has no receipt for a seq below this one.
     pub fn prune_below(&self, seq: u64) {
         self.state().first_kept = seq;
     }
 
-    /// Lets epochs pass. Afterwards its seq proofs are invalid, because its history does not grow.
-    pub fn idle(&self, epochs: u64) {
-        self.state().idle_epochs += epochs;
+    /// Forgets the time of `id`, and all earlier times.
+    pub fn forget(&self, id: RequestId) {
+        self.state().floor_us = id.time_us();
+    }
+
+    /// Sets the time of its headers, in microseconds since 1970.
+    pub fn set_time(&self, time_us: u64) {
+        self.state().time_us = time_us;
     }
 
     /// Payments applied for the funded account.
@@ -307,6 +320,17 @@ impl PayNode {
         receipt.to_bytes()
     }
 
+    /// Returns a verdict of the committee of genesis.
+    pub fn verdict(&self, call: CallId, ran: Option<RanCall>) -> Vec<u8> {
+        let (network, committee) = (self.genesis.network, self.committee.digest());
+        let finding = Finding { network, committee, call, ran };
+        let sign = |(key, seat): (&SecretKey, u8)| {
+            (ReplicaIndex(seat), key.sign(finding.digest().as_bytes()))
+        };
+        let signatures = Bounded::truncated(self.keys.iter().zip(0..2).map(sign).collect());
+        Verdict { finding, signatures, hand_overs: Bounded::default() }.to_bytes()
+    }
+
     /// Gives seat 2 new keys with epoch 5.
     pub fn replace_seat(&self) {
         let (new, old) = (SecretKey::from_seed([99; 32]), self.keys[2].public());
@@ -362,8 +386,9 @@ impl PayNode {
             .map_or(self.committee.clone(), |last| last.successor().unwrap());
         let header = SnapshotHeader::genesis(&committee, parts.digest(), parts.supply);
         let header = SnapshotHeader {
-            epoch: Epoch(committee.since().0 + 1 + state.idle_epochs),
+            epoch: Epoch(committee.since().0 + 1),
             lamport: Lamport(9),
+            dense: DenseTime { time_us: state.time_us, ..DenseTime::ZERO },
             ..header
         };
         let signatures = self.keys.iter().zip(0..2).map(|(key, replica)| {
@@ -390,6 +415,11 @@ impl PayNode {
             let Some(next) = state.waiting.remove(&(payer, Seq(done))) else {
                 break;
             };
+            match state.check_id(&next.payment) {
+                Err(error) if next == *signed => return Err(error),
+                Err(_) => break,
+                Ok(()) => {}
+            }
             let balance = state.balances.get(&payer).copied().unwrap_or(0);
             let Some(rest) = balance.checked_sub(next.payment.amount.0) else {
                 return Err(RpcError::new(ErrorKind::InsufficientFunds, "not enough")
@@ -610,43 +640,36 @@ impl PayNode {
         }
     }
 
-    fn payer_receipts(&self, before: u64, limit: u64) -> Result<schema::PayerReceipts, CallError> {
-        let (applied, first_kept) = (self.applied(), self.state().first_kept);
-        let kept =
-            applied.get(first_kept as usize..before as usize).filter(|kept| !kept.is_empty());
-        let kept = kept.ok_or_else(|| RpcError::new(ErrorKind::Pruned, "deleted"))?;
-        let receipts = kept
-            .iter()
-            .rev()
-            .take(limit as usize)
-            .map_while(|signed| self.receipt(signed.payment.id()).ok());
-        let receipts: Vec<_> = receipts.map(HexBytes).collect();
-        let void = receipts
-            .is_empty()
-            .then(|| self.signed_state().seq(&kept.last().unwrap().payment.slot()));
-        Ok(schema::PayerReceipts { receipts, void })
-    }
-
-    /// Answers a request of the client library.
-    pub fn answer(&self, query: Query<'_>) -> Result<Value, CallError> {
-        Ok(match query {
-            Query::Account(address) => json!(self.account(&address.to_string())?),
-            Query::Submit(signed, ..) => json!(self.submit(signed)?),
-            Query::SubmitAll(all, ..) => {
-                let outcome = |signed| match self.submit(signed) {
-                    Err(CallError::Rpc(error)) => Ok(json!({ "error": error })),
-                    submitted => submitted.map(|result| json!({ "result": result })),
-                };
-                json!({ "outcomes": all.iter().map(outcome).collect::<Result<Vec<_>, _>>()? })
+    fn requests(&self, address: &str, ids: &[Value]) -> Value {
+        let ((_, payer), state) = (Address::parse(address).unwrap(), self.state());
+        let request = |id: &Value| {
+            let id: RequestId = id.as_str().unwrap().parse().unwrap();
+            let revocation = state.user_of(&payer, id.revoked());
+            match revocation.or(state.user_of(&payer, id)) {
+                _ if revocation.is_none() && id.time_us() <= state.floor_us => {
+                    json!({ "state": "too_old" })
+                }
+                None => json!({ "state": "unused" }),
+                Some(signed) => {
+                    let payment = signed.payment.id().to_string();
+                    let word = match signed.payment.intent() {
+                        _ if signed.payment.seq.0 < state.first_kept => {
+                            return json!({ "state": "too_old", "payment": payment });
+                        }
+                        Intent::Pay => "paid",
+                        Intent::Cancel => "cancelled",
+                        Intent::Revoke => "revoked",
+                    };
+                    let receipt = hex::encode(self.make_receipt(signed));
+                    json!({ "state": word, "payment": payment, "receipt": receipt })
+                }
             }
-            Query::Receipt(id) => json!({ "receipt": hex::encode(self.receipt(id)?) }),
-            Query::Outcome(..) => {
-                return Err(RpcError::new(ErrorKind::Timeout, "this node runs no objects").into());
-            }
-            Query::PayerReceipts(_, before, limit) => json!(self.payer_receipts(before.0, limit)?),
-            Query::Proof(address) => json!(self.proof(&address.to_string())?),
-            Query::SeqProof(id) => json!(self.seq_proof(id)?),
-            Query::HandOvers(shard) => json!(self.hand_overs(shard)?),
+        };
+        let next = state.applied.get(&payer).map_or(0, Vec::len) as u64;
+        json!({
+            "next_seq": state.next_seq_claimed.unwrap_or(next).to_string(),
+            "balance": state.balances.get(&payer).unwrap_or(&0).to_string(),
+            "requests": ids.iter().map(request).collect::<Vec<_>>(),
         })
     }
 
@@ -659,33 +682,27 @@ impl PayNode {
             "smt_getGenesis" => json!(self.genesis()?),
             "smt_getAccount" => json!(self.account(&text("address"))?),
             "smt_getAccountHistory" => json!(self.history()?),
-            "smt_getPayerReceipts" => {
-                json!(self.payer_receipts(
-                    text("before").parse().unwrap(),
-                    params["limit"].as_u64().unwrap()
-                )?)
-            }
+            "smt_getRequests" => self.requests(&text("address"), params["ids"].as_array().unwrap()),
+            "smt_getHandOvers" => json!(self.hand_overs(ShardAddress::ROOT)?),
             "smt_getProof" => json!(self.proof(&text("address"))?),
             "smt_getSeqProof" => json!(self.seq_proof(id())?),
             "smt_faucet" => json!(self.give(&serde_json::from_value(params.clone()).unwrap())?),
             "smt_getReceipt" => json!({ "receipt": hex::encode(self.receipt(id())?) }),
-            "smt_submitTransaction" => {
-                let bytes = hex::decode(text("payment")).unwrap();
-                let signed = SignedPayment::from_bytes(&bytes, 1_000)
-                    .map_err(|error| RpcError::new(ErrorKind::BadEncoding, error.to_string()))?;
-                json!(self.submit(&signed)?)
+            "smt_submitTransaction" => json!(self.submit(&read_payment(&params["payment"]))?),
+            "smt_submitTransactions" => {
+                let outcome = |payment| match self.submit(&read_payment(payment)) {
+                    Err(CallError::Rpc(error)) => Ok(json!({ "error": error })),
+                    submitted => submitted.map(|result| json!({ "result": result })),
+                };
+                let outcomes = params["payments"].as_array().unwrap().iter().map(outcome);
+                json!({ "outcomes": outcomes.collect::<Result<Vec<_>, _>>()? })
             }
             other => return Err(RpcError::new(ErrorKind::UnknownMethod, other).into()),
         })
     }
 }
 
-impl Endpoint for PayNode {
-    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
-        Box::pin(async move { Ok(self.answer(query)?) })
-    }
-
-    fn fail_over(&self) -> bool {
-        false
-    }
+/// Decodes a signed payment in hex.
+pub fn read_payment(text: &Value) -> SignedPayment {
+    SignedPayment::from_bytes(&hex::decode(text.as_str().unwrap()).unwrap(), 2_000).unwrap()
 }

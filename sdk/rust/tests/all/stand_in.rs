@@ -1,5 +1,6 @@
 //! An endpoint of a made-up network, whose answers a test chooses.
 
+use crate::paynode::{CallError, PayNode};
 use futures::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use smt_client::{Address, Connection, Digest, Key, Prefix, SharedObject};
@@ -38,6 +39,29 @@ impl StandIn {
         script: impl Fn(&Value) -> Option<Vec<Value>> + Send + Sync + 'static,
     ) -> StandIn {
         StandIn::of_network(DEVELOPMENT, script).await
+    }
+
+    /// An endpoint in front of `node`. `lie` may return a reply of its own, with a `result` or an
+    /// `error`, for a method and its parameters.
+    pub async fn before(
+        node: &Arc<PayNode>,
+        lie: impl Fn(&str, &Value) -> Option<Value> + Send + Sync + 'static,
+    ) -> StandIn {
+        let node = node.clone();
+        StandIn::new(move |call| {
+            let (method, params) = (call["method"].as_str().unwrap(), &call["params"]);
+            let mut reply = match lie(method, params)
+                .ok_or(())
+                .or_else(|()| node.call(method, params).map(|result| json!({ "result": result })))
+            {
+                Ok(reply) => reply,
+                Err(CallError::Rpc(error)) => json!({ "error": error }),
+                Err(CallError::Lost) => return Some(vec![json!("this ends the socket")]),
+            };
+            reply["id"] = call["id"].clone();
+            Some(vec![reply])
+        })
+        .await
     }
 
     pub async fn of_network(
@@ -150,6 +174,11 @@ pub fn result(call: &Value, result: Value) -> Value {
 
 pub fn error(call: &Value, data: Value) -> Value {
     json!({ "id": call["id"], "error": { "message": "no", "data": data } })
+}
+
+/// A reply of [`StandIn::before`] with an error that claims to be permanent and final.
+pub fn denial(kind: &str) -> Value {
+    json!({ "error": { "message": "no", "data": { "kind": kind, "retryable": false, "final": true } } })
 }
 
 /// The reply to `smt_subscribe`, and its first events.

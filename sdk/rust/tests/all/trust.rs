@@ -1,363 +1,237 @@
-//! The wallet with a lying endpoint: it never pays twice and never reports an unpaid payment as
-//! paid.
+//! The wallet with a lying endpoint: it never pays twice, never takes an unpaid payment for paid,
+//! and never calls an error final without a proof.
 
-use crate::payments::{network, run, sender};
-use crate::paynode::{CallError, PayNode, payer};
-use crate::stand_in::LONG;
-use futures::future::BoxFuture;
+use crate::payments::{amounts, failure, honest, pay, payee, signed, wallet};
+use crate::paynode::{PayNode, payer, read_payment};
+use crate::stand_in::{SHORT, StandIn, denial};
+use futures::future::join_all;
 use serde_json::{Value, json};
-use smt_api::schema::{Account, Stage, Submitted};
-use smt_api::wire::Decimal;
-use smt_api::{ErrorKind, RpcError};
-use smt_client::Key;
-use smt_client::blocking::block_on;
-use smt_client::endpoint::{Endpoint, Query};
 use smt_client::network::ProofError;
-use smt_client::send::{Patience, Progress, Request, SendError, Sent};
-use smt_types::{Address, Amount, Seq, SignedPayment};
-use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use smt_client::{Key, Network, Payout, RequestId, State, new_id};
+use smt_types::{Amount, Canonical as _, Epoch, Receipt, Seq};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
-/// How an endpoint lies about payments.
-#[derive(Clone, Debug)]
-enum Lie {
-    /// With this error.
-    Error(ErrorKind),
-    /// With this stage, as if all were well.
-    Stage(Stage),
+const SUBMIT: &str = "smt_submitTransaction";
+const LOOK_UP: &str = "smt_getRequests";
+const DAY_US: u64 = 86_400_000_000;
+
+/// A reply to the look-up of one id.
+fn report(next_seq: u64, balance: u64, request: Value) -> Value {
+    let (next_seq, balance) = (next_seq.to_string(), balance.to_string());
+    json!({ "result": { "next_seq": next_seq, "balance": balance, "requests": [request] } })
 }
 
-/// An endpoint in front of an honest node. It passes payments on, or keeps them for later, and lies
-/// about what became of them.
-struct Liar<'a> {
-    node: &'a PayNode,
-    /// The same number, other keys: what a forger can sign.
-    forger: PayNode,
-    lie: Lie,
-    keeps: bool,
-    /// Added to the next seq.
-    ahead: u64,
-    /// It lies only about seq 0, of which it keeps nothing.
-    has_pruned: bool,
-    is_honest: AtomicBool,
+fn unused(next_seq: u64) -> Value {
+    report(next_seq, 1_000, json!({ "state": "unused" }))
 }
 
-impl<'a> Liar<'a> {
-    fn new(node: &'a PayNode, lie: Lie, keeps: bool) -> Liar<'a> {
-        let forger = PayNode::new(7, 1);
-        Liar {
-            node,
-            forger,
-            lie,
-            keeps,
-            ahead: 0,
-            has_pruned: false,
-            is_honest: AtomicBool::new(false),
-        }
-    }
-
-    fn lies(&self) -> bool {
-        !self.is_honest.load(Ordering::Relaxed)
-    }
-
-    fn answer(&self, query: Query<'_>) -> Result<Value, CallError> {
-        let forges = self.lies() && !self.has_pruned;
-        match query {
-            Query::Account(address) if self.lies() => {
-                let account = self.node.account(&address.to_string())?;
-                Ok(json!(Account { next_seq: Decimal(account.next_seq.0 + self.ahead), ..account }))
+#[tokio::test]
+async fn no_word_about_a_submission_settles_it() {
+    let kinds = ["void", "seq_used", "id_used", "amount_zero", "cancelled", "id_mismatch", "paid"];
+    let stages =
+        ["void", "certified", "final"].map(|stage| json!({ "result": { "stage": stage } }));
+    let check = async |(lie, is_passed_on): (Value, bool)| {
+        let ((node, endpoint), id) = (honest().await, new_id());
+        let behind = node.clone();
+        let liar = StandIn::before(&node, move |method, params| match method {
+            LOOK_UP => Some(unused(behind.applied().len() as u64)),
+            SUBMIT => {
+                is_passed_on.then(|| behind.call(method, params));
+                Some(lie.clone())
             }
-            Query::Submit(signed, ..) => Ok(json!(self.submit(signed)?)),
-            Query::Proof(_) | Query::HandOvers(_) if forges => self.forger.answer(query),
-            Query::SeqProof(_) if self.has_pruned => {
-                Err(RpcError::new(ErrorKind::Pruned, "not kept").into())
-            }
-            Query::SeqProof(_) if forges => {
-                Ok(json!(self.forger.signed_state().seq(&self.forger.applied()[0].payment.slot())))
-            }
-            Query::Receipt(id) if self.has_pruned && self.node.applied()[0].payment.id() == id => {
-                Err(RpcError::new(ErrorKind::Pruned, "not kept").into())
-            }
-            Query::Receipt(_) if forges => {
-                Err(RpcError::new(ErrorKind::UnknownTransaction, "not here").into())
-            }
-            _ => self.node.answer(query),
-        }
-    }
-
-    fn submit(&self, signed: &SignedPayment) -> Result<Submitted, CallError> {
-        if !self.lies() || (self.has_pruned && signed.payment.seq != Seq(0)) {
-            return self.node.submit(signed);
-        }
-        // Whatever the forger's network makes of it, its proofs will show.
-        let mut other = signed.payment.clone();
-        other.amount = Amount(1);
-        drop(self.forger.submit(&other.sign(&payer())));
-        if !self.keeps {
-            self.node.submit(signed)?;
-        }
-        match &self.lie {
-            Lie::Error(kind) => {
-                Err(RpcError::new(*kind, "sign the payment again at the next seq").into())
-            }
-            Lie::Stage(stage) => {
-                let id = signed.payment.id().into();
-                Ok(Submitted {
-                    id,
-                    stage: *stage,
-                    shard: "root".into(),
-                    epoch: None,
-                    receipt: None,
-                })
-            }
-        }
-    }
-}
-
-impl Endpoint for Liar<'_> {
-    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
-        Box::pin(async move { Ok(self.answer(query)?) })
-    }
-
-    fn fail_over(&self) -> bool {
-        false
-    }
-}
-
-fn request(amount: u64) -> Request {
-    Request::new(Address([9; 32]), Amount(amount), Vec::new())
-}
-
-/// What `wallet send` does in the honest node's network, up to remembering what it has told.
-fn send(
-    dir: &Path,
-    endpoint: &dyn Endpoint,
-    request: &Request,
-    wait: Progress,
-) -> Result<Sent, SendError> {
-    let network = network(dir, &PayNode::new(7, 0));
-    let sender = sender(dir, endpoint, &network);
-    let outcome =
-        block_on(sender.send(&Key::from(payer()), request, Patience::new(wait, Duration::ZERO)));
-    let told = match &outcome {
-        Ok(sent) => Some(sent.entry.seq()),
-        Err(SendError::Dead { seq, .. }) => Some(*seq),
-        Err(_) => None,
+            _ => None,
+        })
+        .await;
+        let deceived = wallet(&[&liar]);
+        deceived.fee().await.unwrap();
+        let result = pay(&deceived.with_timeout(3 * SHORT), 5, id).await;
+        assert_eq!(failure(result), ("outcome_unknown".into(), false));
+        pay(&wallet(&[&endpoint]), 5, id).await.unwrap();
+        assert_eq!(amounts(&node), [5]);
     };
-    if let Some(seq) = told {
-        sender.journal.reported(seq).unwrap();
-    }
-    outcome
+    let lies = kinds.map(denial).into_iter().chain(stages);
+    join_all(lies.flat_map(|lie| [(lie.clone(), false), (lie, true)]).map(check)).await;
 }
 
-#[test]
-fn no_lie_about_a_payment_makes_a_second_one() {
-    let errors = [
-        ErrorKind::SlotVoid,
-        ErrorKind::SeqUsed,
-        ErrorKind::Pruned,
-        ErrorKind::SeqConflict,
-        ErrorKind::Expired,
-    ];
-    let stages = [
-        Stage::Void,
-        Stage::Rejected,
-        Stage::Expired,
-        Stage::Received,
-        Stage::Certified,
-        Stage::Final,
-        Stage::Proven,
-    ];
-    let lies = errors.into_iter().map(Lie::Error).chain(stages.into_iter().map(Lie::Stage));
-    for (lie, keeps) in lies.flat_map(|lie| [(lie.clone(), false), (lie, true)]) {
-        let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-        let liar = Liar::new(&node, lie.clone(), keeps);
-        for wait in [
-            Progress::Final,
-            Progress::Received,
-            Progress::Received,
-            Progress::Certified,
-            Progress::Credited,
-        ] {
-            if let Ok(sent) = send(dir.path(), &liar, &request(5), wait) {
-                assert_eq!(
-                    (sent.paid.clone(), sent.entry.seq()),
-                    (None, Seq(0)),
-                    "{lie:?}: paid without a receipt"
-                );
-            }
+#[tokio::test]
+async fn copies_that_an_endpoint_has_withheld_cannot_pay_later() {
+    for is_cancelled in [false, true] {
+        let ((node, endpoint), id, seq) = (honest().await, new_id(), AtomicU64::new(0));
+        let liar = StandIn::before(&node, move |method, _| match method {
+            LOOK_UP => Some(unused(seq.fetch_add(1, SeqCst))),
+            SUBMIT => Some(denial("seq_used")),
+            _ => None,
+        })
+        .await;
+        let wallet = wallet(&[&liar, &endpoint]);
+        let settled =
+            if is_cancelled { wallet.cancel(id).await } else { pay(&wallet, 5, id).await };
+        assert_eq!(settled.unwrap().state == State::Cancelled, is_cancelled);
+        let withheld = liar.calls(SUBMIT);
+        assert!((1..=3).contains(&withheld.len()), "it is left after three signatures");
+        for params in withheld {
+            drop(node.submit(&read_payment(&params["payment"])));
         }
-        // The truth at last: one payment, whatever was said of it before.
-        liar.is_honest.store(true, Ordering::Relaxed);
-        let sent = send(dir.path(), &liar, &request(5), Progress::Final)
-            .unwrap_or_else(|e| panic!("{lie:?}: {e}"));
-        assert!(sent.paid.is_some());
-        // With a stage the user was told that it is on its way: the last command is a payment of
-        // its own then.
-        let was_accepted = matches!(lie, Lie::Stage(Stage::Received | Stage::Certified));
-        assert_eq!(
-            node.applied().len(),
-            1 + usize::from(was_accepted),
-            "{lie:?}, kept back: {keeps}"
-        );
-        node.assert_one_payment_per_seq();
+        assert_eq!(node.applied().len(), 1);
     }
 }
 
-#[test]
-fn payment_that_was_only_said_to_be_certified_is_sent_again_before_the_next() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    send(
-        dir.path(),
-        &Liar::new(&node, Lie::Stage(Stage::Certified), true),
-        &request(5),
-        Progress::Certified,
-    )
-    .unwrap();
-    assert_eq!(send(dir.path(), &node, &request(6), Progress::Final).unwrap().resent.len(), 1);
-    assert_eq!(node.applied().len(), 2);
+#[tokio::test]
+async fn a_second_endpoint_overrules_a_lie_about_an_id() {
+    let (node, forger, id) = (PayNode::new(7, 0), PayNode::new(7, 1), new_id());
+    let (own, stranger) = (payer(), smt_types::crypto::SecretKey::from_seed([3; 32]));
+    let cancellation = |key: &smt_types::crypto::SecretKey, id| {
+        smt_types::Payment::cancellation(node.genesis.network, key.public(), Seq(0), id).sign(key)
+    };
+    let used = |receipt| {
+        report(1, 1_000, json!({ "state": "cancelled", "receipt": hex::encode(receipt) }))
+    };
+    let lies = [
+        unused(7),
+        unused(u64::MAX),
+        report(0, 0, json!({ "state": "unused" })),
+        report(0, 1_000, json!({ "state": "too_old" })),
+        report(0, 1_000, json!({ "state": "pending" })),
+        report(1, 1_000, json!({ "state": "paid" })),
+        used(forger.make_receipt(&cancellation(&own, id))),
+        used(node.make_receipt(&cancellation(&own, new_id()))),
+        used(node.make_receipt(&cancellation(&stranger, id))),
+        json!({ "result": { "next_seq": "0", "balance": "1000", "requests": [] } }),
+        denial("cancelled"),
+    ];
+    let check = async |lie: Value| {
+        let (node, endpoint) = honest().await;
+        let liar =
+            StandIn::before(&node, move |method, _| (method == LOOK_UP).then(|| lie.clone())).await;
+        let wallet = wallet(&[&liar, &endpoint]);
+        if let Err(error) = pay(&wallet, 5, id).await {
+            assert!(error.is(&["insufficient_funds", "too_old"]) && !error.is_final, "{error}");
+            pay(&wallet, 5, id).await.unwrap();
+        }
+        assert_eq!(amounts(&node), [5]);
+    };
+    join_all(lies.map(check)).await;
 }
 
-#[test]
-fn next_seq_counts_once_the_committee_has_signed_it() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let liar = Liar { ahead: 2, ..Liar::new(&node, Lie::Error(ErrorKind::Overloaded), true) };
-    // A state in which it is so, signed by others than the committee.
-    for amount in [1, 2] {
-        run(
-            tempfile::tempdir().unwrap().path(),
-            &liar.forger,
-            &request(amount),
-            Progress::Final,
-            Duration::ZERO,
-        )
-        .unwrap();
-    }
-    let outcome = send(dir.path(), &liar, &request(5), Progress::Final);
-    assert!(
-        matches!(outcome, Err(SendError::NextSeq { said: Seq(2), shown: Seq(0) })),
-        "{outcome:?}"
-    );
-    liar.is_honest.store(true, Ordering::Relaxed);
-    assert_eq!(send(dir.path(), &liar, &request(5), Progress::Final).unwrap().entry.seq(), Seq(0));
-    assert_eq!(node.shown(), 1, "nothing was signed before");
-    // Shown by the committee, it counts: the key was used elsewhere.
-    let elsewhere = tempfile::tempdir().unwrap();
-    assert_eq!(
-        send(elsewhere.path(), &liar, &request(6), Progress::Final).unwrap().entry.seq(),
-        Seq(1)
-    );
+#[tokio::test]
+async fn the_state_comes_from_the_receipt() {
+    let (node, id) = (Arc::new(PayNode::new(7, 0)), new_id());
+    let receipt = hex::encode(node.make_receipt(&signed(&node, 0, 5, id)));
+    let lie = report(1, 0, json!({ "state": "cancelled", "receipt": receipt }));
+    let liar =
+        StandIn::before(&node, move |method, _| (method == LOOK_UP).then(|| lie.clone())).await;
+    assert_eq!(wallet(&[&liar]).cancel(id).await.unwrap().state, State::Paid);
 }
 
-#[test]
-fn a_committee_that_is_known_to_have_closed_is_not_believed() {
+#[tokio::test]
+async fn a_receipt_cannot_borrow_the_signatures_of_the_one_before_it() {
+    let (node, endpoint) = honest().await;
+    let list =
+        [1, 2].map(|amount| Payout { payee: payee(), amount, memo: Vec::new(), id: new_id() });
+    let genuine = node.make_receipt(&signed(&node, 0, 1, list[0].id));
+    let payment = signed(&node, 1, 2, list[1].id);
+    let forged = Receipt { payment, ..Receipt::from_bytes(&genuine, 10_000).unwrap() }.to_bytes();
+    let requests =
+        [genuine, forged].map(|one| json!({ "state": "paid", "receipt": hex::encode(one) }));
+    let lie = json!({ "result": { "next_seq": "2", "balance": "0", "requests": requests } });
+    let liar =
+        StandIn::before(&node, move |method, _| (method == LOOK_UP).then(|| lie.clone())).await;
+    wallet(&[&liar, &endpoint]).pay_many(&list).await.unwrap();
+    assert_eq!(amounts(&node), [1, 2]);
+}
+
+#[tokio::test]
+async fn only_a_verified_header_moves_the_time_of_a_new_id() {
+    let ((node, endpoint), forger) = (honest().await, PayNode::new(7, 1));
+    let (connection, now_us) = (endpoint.connection(), new_id().time_us());
+    forger.set_time(now_us + 30 * DAY_US);
+    let forge = move |method: &str, params: &Value| {
+        (method == "smt_getProof")
+            .then(|| json!({ "result": forger.call(method, params).unwrap() }))
+    };
+    let liar = StandIn::before(&node, forge).await.connection();
+    let days = |id: RequestId| (id.time_us() + DAY_US / 2 - now_us) / DAY_US;
+    assert_eq!(days(liar.new_id(payee()).await), 0);
+    assert_eq!(days(endpoint.connection().new_id(payee()).await), 0, "the header is old");
+
+    node.set_time(now_us + 3 * DAY_US);
+    connection.network().await.unwrap();
+    assert_eq!(days(connection.new_id(payee()).await), 3);
+}
+
+#[tokio::test]
+async fn incoming_payments_include_no_cancellation() {
+    let (node, endpoint) = honest().await;
+    let own = Key::from(payer()).address(smt_client::Prefix::Dev);
+    let cancelled = wallet(&[&endpoint]).cancel(new_id()).await.unwrap();
+    let stranger = smt_types::crypto::SecretKey::from_seed([3; 32]);
+    let gift = smt_types::Payment::new(
+        node.genesis.network,
+        stranger.public(),
+        Seq(0),
+        own.raw(),
+        Amount(8),
+    );
+    let entry = |id: String, from: String, cursor: &str| {
+        json!({
+            "id": id, "direction": "in", "counterparty": from, "amount": "0", "seq": "0", "memo": "",
+            "stage": "final", "cursor": cursor,
+        })
+    };
+    let entries = [
+        entry(cancelled.id, own.to_string(), "01"),
+        entry(gift.id().to_string(), payee().to_string(), "02"),
+    ];
+    let receipt = hex::encode(node.make_receipt(&gift.sign(&stranger)));
+    let lister = StandIn::before(&node, move |method, _| match method {
+        "smt_getAccountHistory" => Some(json!({ "result": { "entries": entries, "next": "02" } })),
+        "smt_getReceipt" => Some(json!({ "result": { "receipt": receipt } })),
+        _ => None,
+    })
+    .await;
+    assert_eq!(lister.connection().incoming(own, None).next().await.unwrap().unwrap().amount, 8);
+}
+
+/// Verifies a state that the committee of `node` has signed, with the hand-overs of `node`.
+pub async fn verify_state(network: &Network, node: &Arc<PayNode>) -> Result<(), ProofError> {
+    let (connection, payer) =
+        (StandIn::before(node, |_, _| None).await.connection(), payer().public().address());
+    let state = json!(node.signed_state().account(&payer));
+    network.verify_header(&connection, &payer, &state).await.map(drop)
+}
+
+#[tokio::test]
+async fn a_committee_that_is_known_to_have_closed_is_not_believed() {
     // The thief has the keys of genesis.
-    let (dir, node, thief) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0), PayNode::new(7, 0));
-    let elsewhere =
-        send(tempfile::tempdir().unwrap().path(), &thief, &request(1), Progress::Final).unwrap();
-    let slot = elsewhere.entry.signed.payment.slot();
-    let fate = || {
-        let network = network(dir.path(), &thief);
-        block_on(network.fate(&thief, &slot, &json!(thief.signed_state().seq(&slot))))
-    };
-    fate().unwrap();
+    let [node, thief, forger] = [0, 0, 1].map(|variant| Arc::new(PayNode::new(7, variant)));
+    let network = Network::trusted(node.genesis.clone(), node.genesis_hash());
     // A hand-over of another genesis teaches nothing.
-    let forger = PayNode::new(7, 1);
     forger.replace_seat();
-    let network = network(dir.path(), &node);
-    block_on(network.next_seq(
-        &forger,
-        &slot.payer,
-        &json!(forger.signed_state().account(&slot.payer)),
-    ))
-    .unwrap_err();
-    fate().unwrap();
-    // The key was used elsewhere, so the wallet needs a state of the new committee.
-    send(tempfile::tempdir().unwrap().path(), &node, &request(2), Progress::Final).unwrap();
+    verify_state(&network, &forger).await.unwrap_err();
+    verify_state(&network, &thief).await.unwrap();
     node.replace_seat();
-    assert_eq!(send(dir.path(), &node, &request(5), Progress::Final).unwrap().entry.seq(), Seq(1));
-    assert!(matches!(fate(), Err(ProofError::Closed(smt_types::Epoch(5)))));
+    verify_state(&network, &node).await.unwrap();
+    assert!(matches!(verify_state(&network, &thief).await, Err(ProofError::Closed(Epoch(5)))));
 }
 
-#[test]
-fn a_closed_committee_proves_no_record_under_a_later_header() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let signed = send(dir.path(), &node, &request(1), Progress::Final).unwrap().entry.signed;
+#[tokio::test]
+async fn a_closed_committee_proves_no_record_under_a_later_header() {
+    let node = Arc::new(PayNode::new(7, 0));
+    let signed = signed(&node, 0, 1, new_id());
+    node.submit(&signed).unwrap();
     let [early, late] = [4, 6].map(|epoch| node.history_receipt(&signed, epoch));
-    let (network, payer) = (network(dir.path(), &node), signed.payment.slot().payer);
+    let network = Network::trusted(node.genesis.clone(), node.genesis_hash());
     network.verify_record(&late).unwrap();
     let [overstated, forged] =
         [[6, 99], [7, 7]].map(|epochs| node.receipt_of_epochs(&signed, epochs));
     network.verify_receipt(&forged).unwrap();
     node.replace_seat();
     // The client learns the hand-over when it verifies a state of the new committee.
-    let state = json!(node.signed_state().account(&payer));
-    block_on(network.next_seq(&node, &payer, &state)).unwrap();
+    verify_state(&network, &node).await.unwrap();
     network.verify_record(&early).unwrap();
     network.verify_record(&late).unwrap_err();
     let accepted =
         [early, late, overstated, forged].map(|one| network.verify_receipt(&one).is_ok());
     assert_eq!(accepted, [true, false, true, false]);
-}
-
-#[test]
-fn seq_of_ones_own_choice_is_no_way_round_an_equal_payment() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let liar = Liar::new(&node, Lie::Error(ErrorKind::Overloaded), true);
-    send(dir.path(), &liar, &request(5), Progress::Final).unwrap_err();
-    let elsewhere = Request { seq: Some(Seq(3)), ..request(5) };
-    let outcome = send(dir.path(), &liar, &elsewhere, Progress::Final);
-    assert!(
-        matches!(outcome, Err(SendError::Equal { asked: Seq(3), seq: Seq(0), .. })),
-        "{outcome:?}"
-    );
-    // Its own seq goes on with it, and another content is another payment.
-    let own = Request { seq: Some(Seq(0)), ..request(5) };
-    assert!(matches!(
-        send(dir.path(), &liar, &own, Progress::Final),
-        Err(SendError::Unfinished { seq: Seq(0), .. })
-    ));
-    let again = Request { again: true, ..elsewhere };
-    assert!(matches!(
-        send(dir.path(), &liar, &again, Progress::Final),
-        Err(SendError::InTheWay { seq: Seq(0), .. })
-    ));
-}
-
-#[test]
-fn seq_that_is_passed_without_a_trace_has_a_way_out() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    // Paid, and nobody keeps anything of it any more.
-    let liar = Liar::new(&node, Lie::Error(ErrorKind::Pruned), false);
-    send(dir.path(), &liar, &request(5), Progress::Final).unwrap_err();
-    let pruned = Liar { has_pruned: true, ..liar };
-    for _ in 0..2 {
-        let outcome = send(dir.path(), &pruned, &request(5), Progress::Final);
-        assert!(
-            matches!(outcome, Err(SendError::Unshown { seq: Seq(0), is_passed: true, .. })),
-            "{outcome:?}"
-        );
-    }
-    assert_eq!(node.applied().len(), 1);
-    // It is in nobody's way: other payments go on, and the same one by the user's word.
-    assert_eq!(
-        send(dir.path(), &pruned, &request(6), Progress::Final).unwrap().entry.seq(),
-        Seq(1)
-    );
-    let again = Request { again: true, ..request(5) };
-    assert_eq!(send(dir.path(), &pruned, &again, Progress::Final).unwrap().entry.seq(), Seq(2));
-}
-
-#[test]
-fn equal_payments_at_once_are_as_many_payments() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let paid: Vec<Sent> = std::thread::scope(|scope| {
-        let pay = || run(dir.path(), &node, &request(5), Progress::Final, LONG).unwrap();
-        let commands: Vec<_> = (0..10).map(|_| scope.spawn(pay)).collect();
-        commands.into_iter().map(|command| command.join().unwrap()).collect()
-    });
-    assert!(paid.iter().all(|sent| !sent.resumed && sent.paid.is_some()));
-    assert_eq!(node.applied().len(), 10);
-    node.assert_one_payment_per_seq();
 }

@@ -10,6 +10,8 @@ use smt_consensus::replica::Voting;
 use smt_consensus::{Column, Write};
 use smt_sim::keys::sign_payment;
 use smt_sim::random::Random;
+use smt_sim::world::START_US;
+use smt_types::RequestId;
 use smt_types::batch::BatchPath;
 use smt_types::message::NodeId;
 use smt_types::payment::call_memo;
@@ -134,7 +136,8 @@ fn void_payments_take_little_disk_and_not_for_long() {
     let long = |lab: &Lab, gateway: usize, seq| {
         let (payee, memo) = (Address::of_object([1; 32]), call_memo(0, &[7; 1_000]).unwrap());
         let short = payment(lab, 0, seq, 1).payment;
-        sign_payment(Payment { payee, memo, nonce: gateway as u64, ..short })
+        let request = RequestId::new(START_US + 1_000 * seq, [gateway as u8; 10]);
+        sign_payment(Payment { payee, memo, request, ..short })
     };
     for (gateway, seq) in (0..4).flat_map(|gateway| (0..300).rev().map(move |seq| (gateway, seq))) {
         lab.submit(gateway, &long(&lab, gateway, seq));

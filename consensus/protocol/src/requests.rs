@@ -1,0 +1,299 @@
+//! A replica's memory of the request ids that payers have used (protocol.md 3.5).
+//!
+//! A voter refuses a payment whose id its payer has used before. The quorums of two payments share
+//! an honest voter, so cuts keep at most one payment with each id.
+//!
+//! A replica may forget ids, but only by raising its *floor*: a time at or below which it refuses
+//! all ids. So the invariant is that it knows every used id above its floor. Replicas remember
+//! different spans, which is why ids are checked only when voting, and never when applying.
+//!
+//! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A voter
+//! also refuses a payment if that id is used.
+//!
+//! Each id in a cut gets a row in `Column::Request`, which outlasts its epoch. The rows are written
+//! late (`index.rs`), so recent ids are kept in memory too. That also spares new ids a read.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
+
+use crate::context::Cx;
+use crate::planted::{Bug, planted};
+use crate::ports::{Column, JoinedPayment, Reader, RequestKey, Write};
+use crate::stored;
+use crate::table::Table;
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_types::clock::MAX_DRIFT_US;
+use smt_types::{Address, Epoch, Payment, PaymentId, RequestId};
+use std::collections::BTreeMap;
+
+/// How long an id stays in memory after its time, in microseconds.
+const RECENT_US: u64 = 15_000_000;
+
+/// How far a floor can be ahead of a correct clock, in microseconds.
+const AHEAD_US_MAX: u64 = 3 * MAX_DRIFT_US;
+
+/// The maximum number of ids that are forgotten in one step.
+const SLICE_ROWS: usize = 1024;
+
+/// The key of [`Span`] in `Column::Kept`.
+const SPAN: &[u8] = b"ids";
+
+/// Why a replica refuses a request id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Spent {
+    /// This payment has used the id. It is applied here, but need not be final yet.
+    By(PaymentId),
+    /// The id is at or below the floor, so the replica cannot tell whether it has been used.
+    TooOld,
+}
+
+/// Describes the ids that the store holds.
+#[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
+struct Span {
+    /// The floor, in microseconds since 1970.
+    floor_us: u64,
+    /// The highest floor that has been lowered because it was in the future, or 0. Unknown ids up
+    /// to this time stay refused for as long as they are in the future too.
+    lowered_us: u64,
+    /// The newest cut whose ids the store has.
+    epoch: Epoch,
+    /// The number of rows.
+    count: u64,
+}
+
+/// The payment that has used an id.
+#[derive(Clone, Copy, Debug)]
+struct Use {
+    payment: PaymentId,
+    /// The cut after whose index rows the store has this id, or `None` while it is in no cut.
+    epoch: Option<Epoch>,
+}
+
+/// The ids in memory, grouped by the second of their time. One ordered map of all ids would cost
+/// several cache misses for each look-up.
+#[derive(Clone, Debug, Default)]
+struct Recent {
+    seconds: BTreeMap<u64, Table<RequestKey, Use>>,
+    len: usize,
+}
+
+/// Returns the second in which a time lies.
+fn second(time_us: u64) -> u64 {
+    time_us / 1_000_000
+}
+
+impl Recent {
+    fn get(&self, key: &RequestKey) -> Option<&Use> {
+        self.seconds.get(&second(key.time_us()))?.get(key)
+    }
+
+    /// Records a use. One that is in no cut may be undone, so it never replaces one that is.
+    fn insert(&mut self, key: RequestKey, new: Use) {
+        let ids = self.seconds.entry(second(key.time_us())).or_default();
+        let used = ids.entry(key).or_insert_with(|| {
+            self.len = self.len.saturating_add(1);
+            new
+        });
+        if new.epoch.is_some() || used.epoch.is_none() {
+            *used = new;
+        }
+    }
+
+    fn remove(&mut self, key: &RequestKey) {
+        let ids = self.seconds.get_mut(&second(key.time_us()));
+        if ids.and_then(|ids| ids.remove(key)).is_some() {
+            self.len = self.len.saturating_sub(1);
+        }
+    }
+
+    /// Removes the uses for which `is_gone` holds, among the seconds before that of `end_us`. Returns
+    /// the start of the first second that has lost one.
+    fn remove_before(&mut self, end_us: u64, is_gone: impl Fn(&Use) -> bool) -> Option<u64> {
+        let mut first_us = None;
+        let is_emptied = |second: &u64, ids: &mut Table<RequestKey, Use>| {
+            let removed = ids.remove_if(&is_gone);
+            self.len = self.len.saturating_sub(removed);
+            first_us = first_us.or((removed > 0).then(|| second.saturating_mul(1_000_000)));
+            ids.is_empty()
+        };
+        self.seconds.extract_if(..second(end_us), is_emptied).for_each(drop);
+        first_us
+    }
+
+    /// Returns the number of ids in the seconds after that of `time_us`.
+    fn count_after(&self, time_us: u64) -> u64 {
+        // Count the other ids, because only their number has a bound.
+        let due = self.seconds.range(..=second(time_us)).map(|(_, ids)| ids.len()).sum();
+        self.len.saturating_sub(due) as u64
+    }
+}
+
+/// The request ids that this replica knows.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Requests {
+    span: Span,
+    /// The ids that are later than `stored_us`, and all whose rows the store may lack.
+    recent: Recent,
+    /// The latest time that an id can have if it is only in the store.
+    stored_us: u64,
+    /// How many of the ids were dated ahead at the newest cut. They cannot be forgotten yet.
+    ahead: u64,
+    /// The rows that the store still lacks, for ids that came with a fetched state.
+    adopted: Vec<Write>,
+    /// The key at which the search for the oldest rows resumes, so that it skips deleted rows.
+    oldest: Vec<u8>,
+}
+
+impl Requests {
+    /// Loads the floor at startup. If the ledger's state has come from elsewhere, as from peers or
+    /// from an earlier network, the ids of that state are unknown. The floor then rises above them.
+    pub(crate) fn restore(cx: &Cx<'_>) -> Requests {
+        let (newest_us, ahead) = cx.ledger.request_ids();
+        let epoch = cx.ledger.epoch();
+        let stored: Option<Span> = stored::get(cx.reader, Column::Kept, SPAN);
+        let (mut span, mut adopted) = (stored.unwrap_or_default(), Vec::new());
+        if stored.is_none_or(|span| span.epoch != epoch) && !planted(Bug::FetchWithoutFloor) {
+            span.floor_us = span.floor_us.max(newest_us);
+            let new = ahead.iter().filter(|(key, _)| stored::request(cx.reader, key).is_none());
+            adopted.extend(new.map(|(key, payment)| stored::put_request(key, payment)));
+            span.count = span.count.saturating_add(adopted.len() as u64);
+        }
+        let epoch = Some(if adopted.is_empty() { epoch } else { epoch.next().unwrap_or(epoch) });
+        let mut recent = Recent::default();
+        for (key, payment) in ahead {
+            recent.insert(key, Use { payment, epoch });
+        }
+        let ahead = recent.len as u64;
+        Requests { span, recent, stored_us: newest_us, ahead, adopted, oldest: Vec::new() }
+    }
+
+    /// Returns why this replica would refuse a payer's id, or `None` if the id is unused.
+    pub(crate) fn spent(
+        &self,
+        reader: &dyn Reader,
+        now: u64,
+        payer: &Address,
+        id: RequestId,
+    ) -> Option<Spent> {
+        let (key, time_us) = (RequestKey::new(payer, id)?, id.time_us());
+        let stored = || (time_us <= self.stored_us).then(|| stored::request(reader, &key))?;
+        let used = self.recent_use(payer, id).or_else(stored);
+        let Span { floor_us, lowered_us, .. } = self.span;
+        let is_too_old = time_us < floor_us
+            || (time_us == floor_us && !planted(Bug::AcceptIdAtFloor))
+            || (now.saturating_add(AHEAD_US_MAX) < time_us && time_us <= lowered_us);
+        used.map(Spent::By).or(is_too_old.then_some(Spent::TooOld))
+    }
+
+    /// Returns why this replica refuses a payment because of its id. The payment's seq must be
+    /// unused, because otherwise the payment itself may be what has used the id.
+    pub(crate) fn refuses(&self, cx: &Cx<'_>, payer: &Address, payment: &Payment) -> Option<Spent> {
+        self.spent(cx.reader, cx.now, payer, payment.used_id())
+    }
+
+    /// Returns the payment that has revoked or used an id, if that is known without reading the
+    /// store. Revocations always are.
+    pub(crate) fn recent_use(&self, payer: &Address, id: RequestId) -> Option<PaymentId> {
+        let user = |id| Some(self.recent.get(&RequestKey::new(payer, id)?)?.payment);
+        user(id.revoked()).or_else(|| user(id))
+    }
+
+    /// Records the id of a payment that this replica has applied.
+    pub(crate) fn add_applied(&mut self, payer: &Address, id: RequestId, payment: PaymentId) {
+        if let Some(key) = RequestKey::new(payer, id).filter(|_| !planted(Bug::IgnoreAppliedIds)) {
+            self.recent.insert(key, Use { payment, epoch: None });
+        }
+    }
+
+    /// Frees the ids of the applied payments that are in no cut and for which `is_undone` holds.
+    pub(crate) fn undo(&mut self, is_undone: impl Fn(&PaymentId) -> bool) {
+        self.recent
+            .remove_before(u64::MAX, |used| used.epoch.is_none() && is_undone(&used.payment));
+    }
+
+    /// Records the ids of a cut whose rows are not written yet. Returns how many rows they add.
+    pub(crate) fn add_unwritten(&mut self, epoch: Epoch, payments: &[JoinedPayment]) -> u64 {
+        let mut rows = 0u64;
+        for joined in payments {
+            let Some(key) = joined.request_key() else { continue };
+            self.recent.insert(key, Use { payment: joined.id, epoch: Some(epoch) });
+            rows = rows.saturating_add(1);
+        }
+        rows
+    }
+
+    /// Records the ids of a cut that has just been executed, in the same commit as the cut.
+    pub(crate) fn add_cut(&mut self, cx: &mut Cx<'_>, epoch: Epoch, payments: &[JoinedPayment]) {
+        let rows = self.add_unwritten(epoch, payments);
+        self.span.count = self.span.count.saturating_add(rows);
+        self.ahead = self.recent.count_after(cx.now);
+        // Rows are committed late, so the store has all ids only once it shows the adopted ones.
+        self.adopted.retain(|row| cx.reader.get(row.column, &row.key).is_none());
+        cx.effects.writes.extend_from_slice(&self.adopted);
+        if self.adopted.is_empty() {
+            self.span.epoch = epoch;
+        }
+        // A floor in the future would stop all payments. It can only stem from a time when a
+        // quorum's clocks were ahead, so lower it once our peers have confirmed our clock. The
+        // forgotten ids that are dated after the new floor lose their protection once our clock
+        // reaches their time.
+        let latest_us = cx.now.saturating_add(AHEAD_US_MAX);
+        if self.span.floor_us > latest_us && cx.is_voting() && !planted(Bug::KeepFutureFloor) {
+            self.span.lowered_us = self.span.lowered_us.max(self.span.floor_us);
+            (self.span.floor_us, self.oldest) = (latest_us, Vec::new());
+        }
+        self.store_span(cx);
+    }
+
+    /// Drops ids from memory that are no longer recent. The store must have the rows of all cuts up
+    /// to `stored`.
+    pub(crate) fn evict(&mut self, cx: &Cx<'_>, stored: Epoch) {
+        let old_us = cx.clocks.cut_us().saturating_sub(RECENT_US);
+        let is_written = |used: &Use| used.epoch.is_some_and(|epoch| epoch <= stored);
+        // A cut can keep an id whose time we have forgotten. The search must come back for its row.
+        if let Some(first_us) = self.recent.remove_before(old_us, is_written) {
+            let first = RequestKey::first_at(first_us).to_key();
+            self.oldest = first.min(std::mem::take(&mut self.oldest));
+        }
+        self.stored_us = self.stored_us.max(old_us);
+    }
+
+    /// Deletes a slice of the oldest ids beyond `Params::retain_ids`, and raises the floor to the
+    /// latest of them in the same commit. Ids that are dated ahead do not count, because otherwise
+    /// one payer could crowd out all others for good.
+    pub(crate) fn forget(&mut self, cx: &mut Cx<'_>) {
+        let excess =
+            self.span.count.saturating_sub(self.ahead).saturating_sub(cx.id.params.retain_ids);
+        let age_us = cx.id.params.ids_kept_us_min;
+        let young = RequestKey::first_at(cx.now.min(cx.clocks.cut_us()).saturating_sub(age_us));
+        let old_rows = |limit| {
+            let rows = cx.reader.range(Column::Request, &[], &self.oldest, limit).into_iter();
+            let keys = rows.filter_map(|(key, _)| RequestKey::from_key(&key));
+            Vec::from_iter(keys.take_while(|key| *key < young))
+        };
+        // Look at one row first, because with a small limit the oldest row is often too young.
+        if excess == 0 || old_rows(1).is_empty() {
+            return;
+        }
+        for key in old_rows(usize::try_from(excess).map_or(SLICE_ROWS, |rows| rows.min(SLICE_ROWS)))
+        {
+            if !planted(Bug::PruneWithoutFloor) {
+                self.span.floor_us = self.span.floor_us.max(key.time_us());
+            }
+            self.span.count = self.span.count.saturating_sub(1);
+            self.recent.remove(&key);
+            // Resume behind this key, because the reader shows the row until the step ends.
+            self.oldest = [key.to_key(), vec![0]].concat();
+            cx.write(stored::delete(Column::Request, key.to_key()));
+        }
+        self.store_span(cx);
+    }
+
+    fn store_span(&self, cx: &mut Cx<'_>) {
+        cx.write(stored::put(Column::Kept, SPAN.to_vec(), &self.span));
+    }
+
+    /// Returns the floor, in microseconds since 1970.
+    pub(crate) fn floor_us(&self) -> u64 {
+        self.span.floor_us
+    }
+}

@@ -1,0 +1,50 @@
+//! Keeps a restart from making two payments with one request id.
+//!
+//! A payment can be certified although a cut has voided its slot. Its payer may then have paid the
+//! same id at a later seq. If that cut is lost, a restart finds both attempts. The later one is
+//! right: an honest voter accepted it, and would not have done so if the earlier one had been kept.
+
+use smt_types::credit::Credit;
+use smt_types::payment::Memo;
+use smt_types::{Address, Payment, PaymentId};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Returns those of the `candidates` whose request id a later candidate of the same payer has too.
+///
+/// `signed` has the payments whose signed form is known. Of the others only a credit is known,
+/// which has no request id. If such a payment has the id of a signed one, this adds it to `signed`.
+pub(crate) fn replaced<'a>(
+    candidates: impl Iterator<Item = &'a Credit>,
+    signed: &mut BTreeMap<PaymentId, Payment>,
+) -> BTreeSet<PaymentId> {
+    let mut by_payer: BTreeMap<Address, BTreeMap<_, _>> = BTreeMap::new();
+    for credit in candidates {
+        by_payer.entry(credit.payer).or_default().insert((credit.seq, credit.payment), credit);
+    }
+    let mut replaced = BTreeSet::new();
+    for credits in by_payer.values() {
+        // The newest attempt so far with each request id.
+        let mut newest = BTreeMap::new();
+        for credit in credits.values() {
+            let known = signed.get(&credit.payment).cloned();
+            let found =
+                known.or_else(|| newest.values().find_map(|other| with_id_of(other, credit)));
+            let Some(payment) = found else { continue };
+            signed.insert(credit.payment, payment.clone());
+            if !payment.request.is_nil() {
+                let earlier = newest.insert(payment.used_id(), payment);
+                replaced.extend(earlier.filter(|one| one.seq < credit.seq).map(|one| one.id()));
+            }
+        }
+    }
+    replaced
+}
+
+/// Returns the payment behind `credit`, if it has the request id of `other`, a payment of the same
+/// payer. The credit names the payment's hash, which confirms the guess.
+fn with_id_of(other: &Payment, credit: &Credit) -> Option<Payment> {
+    let Credit { seq, payee, amount, .. } = *credit;
+    let memo = Memo::new(credit.memo()?.to_vec()).ok()?;
+    Some(Payment { seq, payee, amount, memo, ..*other })
+        .filter(|guess| guess.id() == credit.payment)
+}
