@@ -22,8 +22,9 @@ use crate::stored;
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::clock::MAX_DRIFT_US;
-use smt_types::{Address, Epoch, Payment, PaymentId, RequestId};
+use smt_types::{Address, Canonical as _, Epoch, Payment, PaymentId, RequestId};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 /// How long an id stays in memory after its time, in microseconds.
 const RECENT_US: u64 = 15_000_000;
@@ -33,6 +34,12 @@ const AHEAD_US_MAX: u64 = 3 * MAX_DRIFT_US;
 
 /// The maximum number of ids that are forgotten in one step.
 const SLICE_ROWS: usize = 1024;
+
+/// The fewest old ids in a batch for which one scan of the store is cheaper than a look-up of each.
+const SCAN_IDS_MIN: usize = 4;
+
+/// The number of rows that are scanned for each such id. Together they cost about half a look-up.
+const SCAN_ROWS_PER_ID: usize = 8;
 
 /// The key of [`Span`] in `Column::Kept`.
 const SPAN: &[u8] = b"ids";
@@ -127,6 +134,13 @@ impl Recent {
     }
 }
 
+/// A copy of all the store's rows in a range of keys.
+#[derive(Clone, Debug)]
+struct Scanned {
+    keys: RangeInclusive<RequestKey>,
+    rows: Table<RequestKey, PaymentId>,
+}
+
 /// The request ids that this replica knows.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
@@ -141,6 +155,9 @@ pub(crate) struct Requests {
     adopted: Vec<Write>,
     /// The key at which the search for the oldest rows resumes, so that it skips deleted rows.
     oldest: Vec<u8>,
+    /// The rows that were read ahead. They are dropped whenever ids are evicted from `recent`,
+    /// because the copy may lack those.
+    scanned: Option<Scanned>,
 }
 
 impl Requests {
@@ -163,7 +180,39 @@ impl Requests {
             recent.insert(key, Use { payment, epoch });
         }
         let ahead = recent.len as u64;
-        Requests { span, recent, stored_us: newest_us, ahead, adopted, oldest: Vec::new() }
+        Requests { span, recent, stored_us: newest_us, ahead, adopted, ..Requests::default() }
+    }
+
+    /// Reads the rows around a batch's old ids with one scan, if those ids are from the same two
+    /// seconds. That is usual when a list of earlier orders is paid.
+    pub(crate) fn read_ahead(&mut self, cx: &Cx<'_>, keys: impl Iterator<Item = RequestKey>) {
+        let old: Vec<_> = keys.filter(|key| key.time_us() <= self.stored_us).collect();
+        let (Some(&first), Some(&last)) = (old.iter().min(), old.iter().max()) else { return };
+        let is_dense = second(last.time_us()).abs_diff(second(first.time_us())) <= 1;
+        if old.len() < SCAN_IDS_MIN || !is_dense {
+            return;
+        }
+        self.scanned.take_if(|scanned| !scanned.keys.contains(&first));
+        let from = match &self.scanned {
+            Some(scanned) if scanned.keys.contains(&last) => return,
+            Some(scanned) => *scanned.keys.end(),
+            None => first,
+        };
+        let limit = old.len().saturating_mul(SCAN_ROWS_PER_ID);
+        let rows = cx.reader.range(Column::Request, &[], &from.to_key(), limit);
+        // With fewer rows than the limit, the store has no later ones.
+        let mut end = if rows.len() < limit { last } else { from };
+        let scanned =
+            self.scanned.get_or_insert_with(|| Scanned { keys: first..=first, rows: Table::new() });
+        for (key, value) in rows {
+            if let Some(key) = RequestKey::from_key(&key)
+                && let Ok(payment) = PaymentId::from_bytes(&value, value.len())
+            {
+                scanned.rows.insert(key, payment);
+                end = end.max(key);
+            }
+        }
+        scanned.keys = *scanned.keys.start()..=end;
     }
 
     /// Returns why this replica would refuse a payer's id, or `None` if the id is unused.
@@ -175,7 +224,11 @@ impl Requests {
         id: RequestId,
     ) -> Option<Spent> {
         let (key, time_us) = (RequestKey::new(payer, id)?, id.time_us());
-        let stored = || (time_us <= self.stored_us).then(|| stored::request(reader, &key))?;
+        let stored = || match &self.scanned {
+            _ if time_us > self.stored_us => None,
+            Some(scanned) if scanned.keys.contains(&key) => scanned.rows.get(&key).copied(),
+            _ => stored::request(reader, &key),
+        };
         let used = self.recent_use(payer, id).or_else(stored);
         let Span { floor_us, lowered_us, .. } = self.span;
         let is_too_old = time_us < floor_us
@@ -254,7 +307,7 @@ impl Requests {
             let first = RequestKey::first_at(first_us).to_key();
             self.oldest = first.min(std::mem::take(&mut self.oldest));
         }
-        self.stored_us = self.stored_us.max(old_us);
+        (self.stored_us, self.scanned) = (self.stored_us.max(old_us), None);
     }
 
     /// Deletes a slice of the oldest ids beyond `Params::retain_ids`, and raises the floor to the

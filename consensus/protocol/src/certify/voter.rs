@@ -21,7 +21,7 @@ use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
-use crate::ports::{Column, Known};
+use crate::ports::{Column, Known, RequestKey};
 use crate::table::Table;
 use crate::timeouts::Wait;
 use crate::verify::verified::BatchPayments;
@@ -32,6 +32,7 @@ use smt_types::message::{Message, NodeId, VoteRefusal};
 use smt_types::vote::Vote;
 use smt_types::{
     Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, RequestId, Seq, Signature,
+    SignedPayment, Slot,
 };
 
 /// What a replica does with a batch that it has received.
@@ -353,6 +354,11 @@ impl Certify {
     pub(crate) fn vote_on(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway: NodeId) {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
+        let items = (0..state.count()).filter_map(|index| state.item(index));
+        let key = |(signed, _, slot): (&SignedPayment, _, Slot)| {
+            RequestKey::new(&slot.payer, signed.payment.used_id())
+        };
+        self.index.requests.read_ahead(cx, items.filter_map(key));
         let stamp = Stamp::new(header.lamport, header.dense);
         // A `Limit` selects how far ahead a stamp may be. Our clocks follow a stamp only half as
         // far as we would vote for it, so that peers still vote for what we stamp next.

@@ -260,6 +260,48 @@ fn a_lock_whose_id_is_too_old_for_others_sleeps_and_its_payer_goes_on() {
     }
 }
 
+/// A voter reads the rows of such a batch with one scan, and keeps them for the next batch.
+#[test]
+fn a_batch_of_old_ids_from_one_second_is_refused_exactly_where_they_have_paid() {
+    let mut lab = Lab::with(0, 4);
+    lab.live(SECOND, |_| true);
+    let old_us = lab.now - 100 * SECOND;
+    let order = |lab: &Lab, payer, n: u64| order(lab, payer, old_us + n * 1_000);
+    let check = |lab: &Lab, paid: u64, ranges: [[u64; 2]; 3]| {
+        let mut lab = lab.copy();
+        for (number, [first, step]) in ranges.into_iter().enumerate() {
+            let numbers = [0, 1, 2, 3].map(|at| first + at * step);
+            // Each batch has its own payers, and only payer 0 has paid.
+            let payers = if number == 2 { [0; 4] } else { [1, 2, 3, 4].map(|at| at + 4 * number) };
+            let orders = payers.into_iter().zip(numbers).map(|(payer, n)| order(&lab, payer, n));
+            let payments = orders.map(|order| sign(&lab, 0, &order, Pay)).collect();
+            let batch = forge::batch(&lab, 3, (1 << 20) + number as u64, payments);
+            lab.hand(3, 0, Message::Batch(Box::new(batch), None));
+            for n in 0..120 {
+                assert_eq!(
+                    spent(&lab, 0, &order(&lab, 0, n)).is_some(),
+                    n % 2 == 0 && n < 2 * paid
+                );
+            }
+        }
+    };
+    for seq in 0..50 {
+        lab.submit(0, &attempt(&order(&lab, 0, 2 * seq), Pay, seq));
+    }
+    lab.live(4 * SECOND, |_| true);
+    check(&lab, 50, [[1, 2], [10, 30], [90, 7]]);
+    check(&lab, 50, [[95, 5], [0, 1], [2, 32]]);
+
+    // An id that pays after the scan is found once it has left memory.
+    let unpaid =
+        [1, 2, 3, 4].map(|payer| sign(&lab, 0, &order(&lab, payer, 97 + payer as u64), Pay));
+    let batch = forge::batch(&lab, 3, 1 << 20, unpaid.into());
+    lab.hand(3, 0, Message::Batch(Box::new(batch), None));
+    lab.submit(0, &attempt(&order(&lab, 0, 100), Pay, 50));
+    lab.live(4 * SECOND, |_| true);
+    assert!(spent(&lab, 0, &order(&lab, 0, 100)).is_some());
+}
+
 #[test]
 fn a_last_cut_makes_one_payment_for_an_id() {
     for is_credit in [false, true] {
