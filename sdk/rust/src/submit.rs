@@ -146,7 +146,12 @@ impl Connection {
         Err(bad_reply("the endpoint has answered before the wanted stage"))
     }
 
-    async fn submit_and_wait(&self, signed: &SignedPayment, wait: Stage) -> Result<Value> {
+    /// Submits a payment once, and returns the unverified reply.
+    pub(crate) async fn submit_and_wait(
+        &self,
+        signed: &SignedPayment,
+        wait: Stage,
+    ) -> Result<Value> {
         let payment = hex::encode(signed.to_bytes());
         let params = json!({ "payment": payment, "wait": wait.word(), "timeout_ms": WAIT_MS });
         self.call_once("smt_submitTransaction", &params).await

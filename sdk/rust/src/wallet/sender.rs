@@ -13,7 +13,7 @@ use crate::error::{check, list, unreadable};
 use crate::request::{REQUESTS_MAX, Receipts, RequestStatus, Requests};
 use crate::signer::Checked;
 use crate::submit::{WAIT_MS, insufficient_funds, pending, too_old};
-use crate::{Address, Connection, Network, Payment, Result};
+use crate::{Address, Connection, Network, Payment, Result, Stage};
 use serde_json::{Value, json};
 use smt_types::payment::{Intent, MAX_MEMO_BYTES};
 use smt_types::{Canonical as _, Seq, SignedPayment};
@@ -54,6 +54,10 @@ impl Request {
     /// Replicas accept a revocation even if they have forgotten its id.
     fn can_be_too_old(&self) -> bool {
         self.terms.intent() != Intent::Revoke
+    }
+
+    fn fail_as_too_old(&mut self) {
+        self.result = Some(Err(too_old()));
     }
 
     fn settle(&mut self, payment: Payment) {
@@ -162,9 +166,7 @@ impl<'a> Sender<'a> {
             request.is_pending = status == RequestStatus::Pending;
             match status {
                 RequestStatus::Used(payment) => request.settle(*payment),
-                RequestStatus::TooOld if request.can_be_too_old() => {
-                    request.result = Some(Err(too_old()));
-                }
+                RequestStatus::TooOld if request.can_be_too_old() => request.fail_as_too_old(),
                 _ => {}
             }
         }
@@ -195,13 +197,13 @@ impl<'a> Sender<'a> {
     /// receipt. Returns the error of the first one that gets none.
     async fn submit(&mut self, indices: &[usize]) -> Result<()> {
         let attempts = indices.iter().filter_map(|at| self.requests[*at].signed.as_ref());
-        let payments = attempts.map(|signed| hex::encode(signed.to_bytes())).collect();
-        let replies = submit_all(self.connection, payments).await.inspect_err(|error| {
-            // The submission may have been too long for the endpoint.
-            if indices.len() > SUBMISSION_MIN && !error.is(&["rate_limited"]) {
-                self.submission_max = SUBMISSION_MIN.max(indices.len() / 2);
-            }
-        })?;
+        let replies =
+            submit_all(self.connection, &Vec::from_iter(attempts)).await.inspect_err(|error| {
+                // The submission may have been too long for the endpoint.
+                if indices.len() > SUBMISSION_MIN && !error.is(&["rate_limited"]) {
+                    self.submission_max = SUBMISSION_MIN.max(indices.len() / 2);
+                }
+            })?;
         let (mut receipts, mut outcome) = (Receipts::new(self.network, self.payer), Ok(()));
         for (at, reply) in indices.iter().zip(replies) {
             let request = &mut self.requests[*at];
@@ -210,7 +212,7 @@ impl<'a> Sender<'a> {
                 Ok(payment) => request.settle(payment),
                 // The endpoint may remember the id's time although too few other replicas do.
                 Err(error) if error.is(&["too_old"]) && request.can_be_too_old() => {
-                    request.result = Some(Err(too_old()));
+                    request.fail_as_too_old();
                 }
                 Err(error) => outcome = outcome.and(Err(error)),
             }
@@ -229,12 +231,15 @@ impl<'a> Sender<'a> {
     }
 }
 
-/// Submits payments in hex, and returns the endpoint's result or error for each.
-async fn submit_all(connection: &Connection, payments: Vec<String>) -> Result<Vec<Result<Value>>> {
-    if let [payment] = &payments[..] {
-        let params = json!({ "payment": payment, "wait": "final", "timeout_ms": WAIT_MS });
-        return Ok(vec![connection.call_once("smt_submitTransaction", &params).await]);
+/// Submits payments, and returns the endpoint's result or error for each.
+async fn submit_all(
+    connection: &Connection,
+    payments: &[&SignedPayment],
+) -> Result<Vec<Result<Value>>> {
+    if let [payment] = payments {
+        return Ok(vec![connection.submit_and_wait(payment, Stage::Final).await]);
     }
+    let payments = Vec::from_iter(payments.iter().map(|signed| hex::encode(signed.to_bytes())));
     let params = json!({ "payments": payments, "wait": "final", "timeout_ms": WAIT_MS });
     let reply = connection.call_once("smt_submitTransactions", &params).await?;
     let outcomes = list(&reply, "outcomes", payments.len())?;
