@@ -31,8 +31,10 @@ pub(crate) fn link_changes(links: &BTreeMap<ShardAddress, Link>) -> LinkChanges 
         sent: link.sent,
         received: link.received,
     };
+    // The state root does not reveal unused links, so a fetched state may have invented ones.
+    let used = links.iter().filter(|(_, link)| **link != Link::default());
     // Nothing is truncated, because the list has room for all shards that can be adjacent.
-    LinkChanges(Bounded::truncated(links.iter().map(link).collect()))
+    LinkChanges(Bounded::truncated(used.map(link).collect()))
 }
 
 /// Returns the root hashes of the outbox trie and the cursor trie over these links.
@@ -55,7 +57,7 @@ pub(crate) fn put_links(
     let leaves = |domain: Domain, side: fn(&Link) -> &Channel| {
         links
             .iter()
-            .filter(move |(_, link)| side(link).count > 0)
+            .filter(move |(_, link)| *side(link) != Channel::default())
             .map(move |(peer, link)| (channel_key(domain, peer), Some(channel_leaf(side(link)))))
             .collect::<Vec<_>>()
     };
