@@ -7,13 +7,17 @@
 //! | `verify`, `fetch`, `prune` | verify the files, copy missing files, and delete old files |
 //! | `export` | writes tables for other programs |
 //! | `audit` | `receipt`, `statement` and `verify-statement` |
+//! | `restart` | reads an archive's last payments for `genesis build` |
 
 mod audit;
 mod common;
 mod export;
 mod fetch;
 mod prune;
+mod restart;
 mod verify;
+
+pub(crate) use restart::add_lost_payments;
 
 use clap::{Args, Subcommand};
 

@@ -4,12 +4,17 @@
 use crate::account::Account;
 use crate::error::LedgerError;
 use crate::ledger::ShardLedger;
+use crate::link::link_changes;
 use crate::objects::StateEntry;
+use crate::undo::Undo;
 use borsh::{BorshDeserialize, BorshSerialize};
+use smt_consensus::ports::Reader;
 use smt_types::codec::ascends;
 use smt_types::codec::{read_bytes, read_list};
 use smt_types::genesis::StartState;
-use smt_types::{Address, Genesis, ShardAddress};
+use smt_types::header::LinkChanges;
+use smt_types::{Address, Epoch, Genesis, ShardAddress};
+use std::collections::BTreeMap;
 use std::io;
 
 /// All accounts and objects of a shard.
@@ -38,6 +43,25 @@ impl ShardLedger {
             accounts,
             rows: self.live_objects().all().map(|(key, value)| (key, value.to_vec())).collect(),
         }
+    }
+
+    /// Returns the accounts, objects and channels after the cut of `epoch`, by undoing all later
+    /// cuts. The ledger must have just been opened from `reader`.
+    ///
+    /// Returns `None` if one of those cuts has a certified header, or if there are more than 256.
+    #[must_use]
+    pub fn undo_to(&self, reader: &dyn Reader, epoch: Epoch) -> Option<(Contents, LinkChanges)> {
+        let Contents { accounts, rows } = self.contents();
+        let (mut accounts, mut rows) = (BTreeMap::from_iter(accounts), BTreeMap::from_iter(rows));
+        let mut links = self.links.clone();
+        for later in (epoch.next()?.0..=self.epoch.0).rev() {
+            let undo = Undo::read(reader, Epoch(later))?;
+            restore(&mut accounts, undo.accounts);
+            restore(&mut rows, undo.rows);
+            restore(&mut links, undo.links);
+        }
+        let contents = Contents { accounts: Vec::from_iter(accounts), rows: Vec::from_iter(rows) };
+        Some((contents, link_changes(&links)))
     }
 
     /// Builds a ledger at epoch 0 with these contents, whose log begins after `position`. The
@@ -71,5 +95,14 @@ impl ShardLedger {
             objects: parts.objects,
             position: parts.log.position,
         }
+    }
+}
+
+fn restore<K: Ord, V>(map: &mut BTreeMap<K, V>, replaced: Vec<(K, Option<V>)>) {
+    for (key, value) in replaced {
+        match value {
+            Some(value) => map.insert(key, value),
+            None => map.remove(&key),
+        };
     }
 }

@@ -21,6 +21,7 @@ use crate::saved::{Extent, Saved};
 use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
+use crate::undo::Undo;
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
@@ -389,7 +390,7 @@ impl ShardLedger {
     /// Makes the executed cut the newest one, once all its slices are in the tries. Appends the
     /// changes to `writes` and returns the cut's snapshot.
     fn finish(&mut self, execution: Execution, writes: &mut Vec<Write>) -> Snapshot {
-        let Execution { epoch, plan, objects, rules, transactions, .. } = execution;
+        let Execution { epoch, plan, mut objects, rules, transactions, .. } = execution;
         let parts = self.parts();
         self.saved.save(&plan.accounts, &self.trie, writes);
         // Update the table of accounts, and collect the old values for `past`. `kept_at` returns
@@ -404,7 +405,10 @@ impl ShardLedger {
                 },
             ));
         }
-        self.past.push(self.epoch, objects.time_us, parts, before);
+        let links = plan.links.keys().map(|peer| (*peer, self.links.get(peer).copied())).collect();
+        let undo = Undo { epoch, accounts: before, rows: take(&mut objects.old_rows), links };
+        writes.push(undo.write());
+        self.past.push(self.epoch, objects.time_us, parts, undo.accounts);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_links(&mut self.outboxes, &mut self.cursors, &plan.links)
             .expect("channels are short and without a sum");

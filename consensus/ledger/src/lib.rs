@@ -62,6 +62,7 @@ mod saved;
 pub mod snapshot;
 mod store;
 mod tries;
+mod undo;
 
 pub use contents::Contents;
 pub use error::LedgerError;

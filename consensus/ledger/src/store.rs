@@ -13,6 +13,7 @@
 //! | `HistoryNode` | height u8, index u64 big endian | hash of that complete subtree of the history |
 //! | `Object` | object ‖ key | value |
 //! | `SecondAccount`, `SecondObject` | as `Account` and `Object` | the same on the store's other side, see `saved.rs` |
+//! | `Undo` | the low byte of an epoch | what that cut has replaced, see `undo.rs` |
 //! | `LedgerMeta` | `cut` | shard, limits, fee account, epoch, history accumulator, per-level sums, rules, end of the log |
 //!
 //! All values are canonical bytes. The ledger never reads outbox credits back: the protocol reads

@@ -195,6 +195,9 @@ Certificate = 4,
     VoidPayment = 51,
     /// [`RequestKey`] → the id of the payment that has used it. These rows outlast their epochs.
     Request = 52,
+    /// The ledger: the low byte of an epoch → the values that this cut has replaced. The row is
+    /// deleted once the cut's header is certified.
+    Undo = 53,
 }
 }
 

@@ -39,6 +39,13 @@ pub fn epoch_key(epoch: Epoch) -> Vec<u8> {
     epoch.0.to_be_bytes().to_vec()
 }
 
+/// Returns the key of a cut in [`Column::Undo`]. It has only one byte, so later cuts overwrite the
+/// rows of headers that this replica has never seen certified.
+#[must_use]
+pub fn undo_key(epoch: Epoch) -> Vec<u8> {
+    vec![epoch.0.to_le_bytes()[0]]
+}
+
 /// Returns the key of the note for a batch that was forgotten when `epoch` was the newest cut.
 #[must_use]
 pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {

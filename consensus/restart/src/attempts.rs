@@ -12,10 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Returns those of the `candidates` whose request id a later candidate of the same payer has too.
 ///
 /// `signed` has the payments whose signed form is known. Of the others only a credit is known,
-/// which has no request id. If such a payment has the id of a signed one, this adds it to `signed`.
+/// which has no request id.
 pub(crate) fn replaced<'a>(
     candidates: impl Iterator<Item = &'a Credit>,
-    signed: &mut BTreeMap<PaymentId, Payment>,
+    signed: &BTreeMap<PaymentId, Payment>,
 ) -> BTreeSet<PaymentId> {
     let mut by_payer: BTreeMap<Address, BTreeMap<_, _>> = BTreeMap::new();
     for credit in candidates {
@@ -26,11 +26,12 @@ pub(crate) fn replaced<'a>(
         // The newest attempt so far with each request id.
         let mut newest = BTreeMap::new();
         for credit in credits.values() {
-            let known = signed.get(&credit.payment).cloned();
+            // A forged credit can name the hash of a payment whose other fields it does not have.
+            let known = signed.get(&credit.payment).filter(|it| Credit::of_payment(it) == **credit);
+            let known = known.cloned();
             let found =
                 known.or_else(|| newest.values().find_map(|other| with_id_of(other, credit)));
             let Some(payment) = found else { continue };
-            signed.insert(credit.payment, payment.clone());
             if !payment.request.is_nil() {
                 let earlier = newest.insert(payment.used_id(), payment);
                 replaced.extend(earlier.filter(|one| one.seq < credit.seq).map(|one| one.id()));

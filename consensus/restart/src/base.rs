@@ -1,18 +1,22 @@
 //! Chooses and verifies each shard's *base state*: the state from which a restart continues that
 //! shard of a stopped network. `last_cut.rs` does this as its first step.
 //!
-//! The candidates come from *exports*, the untrusted extracts of the stopped network's stores. If
+//! The candidates come from *exports*, the untrusted extracts of the stopped network's stores. A
+//! state is a candidate only if it is *proven*, which means that an honest seat has signed it. If
 //! the exports cannot prove that a state includes everything that was final, the shard is *in
 //! doubt*, and the operators must choose its header.
 
 use crate::error::RestartError;
+use crate::evidence::Evidence;
 use crate::export::Export;
 use crate::report::ShardEnd;
 use smt_consensus::{Network, Roster};
 use smt_ledger::ShardLedger;
 use smt_types::genesis::{LastHeader, StartState};
 use smt_types::header::CertifiedHeader;
-use smt_types::{Checker, Digest, Epoch, Genesis, Rules, ShardAddress, SnapshotHeader, Succession};
+use smt_types::{
+    Checker, Digest, Epoch, Genesis, ReplicaIndex, Rules, ShardAddress, SnapshotHeader, Succession,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -27,6 +31,8 @@ pub(crate) struct Sources<'a> {
     pub(crate) exports: Vec<&'a Named>,
     /// The verified headers of this shard that were found in other shards' stores.
     pub(crate) seen: Vec<&'a CertifiedHeader>,
+    /// What receipts and archives prove about this shard.
+    pub(crate) evidence: Vec<&'a Evidence>,
     pub(crate) checker: &'a dyn Checker,
     genesis_header: &'a SnapshotHeader,
 }
@@ -38,6 +44,10 @@ pub(crate) struct Base<'a> {
     pub(crate) export: &'a Export,
     /// The state's header, as the new genesis records it.
     pub(crate) last: LastHeader,
+    /// Whether the shard has certified later cuts, and lost too many stores to still have them.
+    pub(crate) has_lost_cuts: bool,
+    /// The exports that the operators could choose instead, including this one.
+    candidates: Vec<&'a Named>,
     /// The shard's entry in the restart's report.
     pub(crate) end: ShardEnd,
 }
@@ -47,7 +57,8 @@ pub(crate) struct Base<'a> {
 /// to another network.
 pub(crate) fn by_shard<'a>(
     network: &'a Network,
-    exports: &'a [Named],
+    exports: &[&'a Named],
+    evidence: &'a [Evidence],
     checker: &'a dyn Checker,
 ) -> Result<Vec<Sources<'a>>, RestartError> {
     let roster = Roster::new(network);
@@ -69,12 +80,13 @@ pub(crate) fn by_shard<'a>(
                 succession,
                 exports: Vec::new(),
                 seen: Vec::new(),
+                evidence: evidence.iter().filter(|evidence| evidence.shard == shard).collect(),
                 checker,
                 genesis_header,
             },
         );
     }
-    for named @ (name, export) in exports {
+    for named @ (name, export) in exports.iter().copied() {
         let sources =
             all.get_mut(&export.header().shard).filter(|_| export.header().network == network.id);
         sources.ok_or_else(|| invalid(name, "it belongs to another network"))?.exports.push(named);
@@ -98,43 +110,42 @@ fn invalid(name: &str, why: impl ToString) -> RestartError {
 impl<'a> Sources<'a> {
     /// Chooses the shard's base state, and records in the result whether the shard is in doubt.
     ///
-    /// `chosen` has the digests of the headers that the operators have chosen. An export with such
-    /// a header is preferred, and otherwise the newest export is used. Fails if the shard has no
-    /// export or an invalid export.
+    /// `chosen` has the digests of the headers that the operators have chosen. A proven state with
+    /// such a header is preferred, and otherwise the newest proven state is used. Fails if the shard
+    /// has no proven state, or an invalid export.
     pub(crate) fn choose(&self, chosen: &[Digest]) -> Result<Base<'a>, RestartError> {
         self.exports.iter().try_for_each(|(name, export)| {
             self.check_cut(export).map_err(|why| invalid(name, why))
         })?;
-        let is_chosen = |export: &Export| chosen.contains(&export.header().digest());
-        let rank = |export: &Export| {
-            (
-                is_chosen(export),
-                export.header().epoch,
-                self.is_proven(export.header()),
-                export.header().digest(),
-            )
-        };
-        let best = self.exports.iter().max_by_key(|(_, export)| rank(export));
-        let (name, export) = best.copied().ok_or(RestartError::NoExport(self.shard))?;
-        let (epoch, digest) = (export.header().epoch, export.header().digest());
+        if self.exports.is_empty() {
+            return Err(RestartError::NoExport(self.shard));
+        }
+        let signed = self.proven_headers();
+        let mut candidates = self.exports.clone();
+        candidates.retain(|(_, export)| signed.contains(&point(export.header())));
+        let rank = |header: &SnapshotHeader| (chosen.contains(&header.digest()), point(header));
+        let best = candidates.iter().max_by_key(|(_, export)| rank(export.header()));
+        let (name, export) = best.copied().ok_or(RestartError::Unproven(self.shard))?;
+        let (epoch, digest) = point(export.header());
 
-        let signed = self.signed_headers();
-        let own: BTreeMap<Epoch, Digest> = chain(export).collect();
-        let is_forked =
-            signed.iter().any(|(epoch, digest)| own.get(epoch).is_some_and(|own| own != digest));
+        let is_forked = !signed.iter().is_sorted_by(|(one, _), (next, _)| one < next);
 
         // Two quorums share an honest member for as long as the shard is safe. So each final
         // payment and operation is in at least one of a quorum's stores.
         let needed = self.succession.newest().quorum();
         let seats: BTreeSet<u8> =
             self.exports.iter().filter_map(|(_, export)| self.seat_of(export)).collect();
-        let newest = signed.last().map_or(epoch, |(newest, _)| epoch.max(*newest));
+        let newest = signed.last().map_or(epoch, |(newest, _)| *newest);
+        // `check_cut` has verified the decision of each export, even if its state is not proven.
+        let decided = self.exports.iter().map(|(_, export)| export.header().epoch).max();
         let doubt = if is_forked {
             Some("it has forked".to_owned())
-        } else if !self.is_proven(export.header()) {
-            Some(format!("too few seats have signed the header of {name} to rule out a lie"))
         } else if newest > epoch {
             Some(format!("it has certified epoch {newest}, so its last epochs are lost"))
+        } else if let Some(decided) = decided.filter(|decided| *decided > epoch) {
+            Some(format!(
+                "too few seats have signed the state of epoch {decided}, so that cut is lost"
+            ))
         } else {
             let text = format!(
                 "final payments may be missing: it takes the stores of {needed} seats to rule \
@@ -143,6 +154,14 @@ impl<'a> Sources<'a> {
             );
             (seats.len() < needed).then_some(text)
         };
+        // A header with a later epoch is forged if its time is not later too, or if a quorum of
+        // stores lacks it.
+        let is_later = |other: &SnapshotHeader| {
+            other.epoch > epoch && other.dense.time_us > export.header().dense.time_us
+        };
+        let exported = candidates.iter().map(|(_, export)| export.header());
+        let has_later = self.certified_headers().chain(exported).any(is_later);
+        let has_lost_cuts = has_later && !is_forked && seats.len() < needed;
         let end = ShardEnd {
             shard: self.shard.to_string(),
             epoch: epoch.0,
@@ -150,7 +169,8 @@ impl<'a> Sources<'a> {
             seats,
             doubt,
         };
-        Ok(Base { name, export, last: LastHeader { epoch, digest, is_forked }, end })
+        let last = LastHeader { epoch, digest, is_forked };
+        Ok(Base { name, export, last, has_lost_cuts, candidates, end })
     }
 
     /// Describes the doubt about a shard, and lists the headers that the operators can choose from.
@@ -167,7 +187,7 @@ impl<'a> Sources<'a> {
         Some(format!(
             "\n  shard {}: {doubt}{}",
             self.shard,
-            self.exports.iter().map(line).collect::<String>()
+            base.candidates.iter().map(line).collect::<String>()
         ))
     }
 
@@ -239,50 +259,65 @@ impl<'a> Sources<'a> {
         if is_decided { Ok(()) } else { Err("no quorum has decided its cut".to_owned()) }
     }
 
-    /// Returns whether an honest replica must have signed a header. This requires as many signers
-    /// as it takes to fork the shard, and at least two.
+    /// Returns the certified headers that are known from other shards and from archives.
+    fn certified_headers(&self) -> impl Iterator<Item = &SnapshotHeader> {
+        let archived = self.evidence.iter().filter_map(|evidence| evidence.cut.as_ref());
+        self.seen.iter().map(|certified| &certified.header).chain(archived)
+    }
+
+    /// Returns the epochs and digests of all headers that an honest seat must have signed, either
+    /// directly or by signing a later header of the same chain. This requires as many signers as it
+    /// takes to fork the shard, and at least two.
     ///
     /// A replica that stopped right after a cut has stored only its own signature, so the
     /// signatures in all exports are counted together.
-    fn is_proven(&self, header: &SnapshotHeader) -> bool {
-        let committee = self.succession.at(header.epoch);
-        // A replica signs a header twice: `digest` with ed25519, and `message` for the circuits.
-        let (digest, message) = (header.digest(), self.checker.header_message(header));
-        let all = self
-            .exports
-            .iter()
-            .map(|(_, export)| &export.opening.certified)
-            .chain(self.seen.iter().copied());
-        let signatures = all
-            .filter(|certified| certified.header == *header)
-            .flat_map(|certified| certified.signatures.iter());
-        let valid = signatures
-            .filter(|signature| signature.is_valid(committee, &digest, &message, self.checker));
-        let signers: BTreeSet<_> = valid.map(|signature| signature.replica).collect();
-        header == self.genesis_header
-            || (header.is_of(committee) && signers.len() >= committee.witnesses())
+    fn proven_headers(&self) -> BTreeSet<(Epoch, Digest)> {
+        let mut proven = BTreeSet::from([point(self.genesis_header)]);
+        let mut signers: BTreeMap<_, BTreeSet<ReplicaIndex>> = BTreeMap::new();
+        for (_, export) in &self.exports {
+            let CertifiedHeader { header, signatures, .. } = &export.opening.certified;
+            let committee = self.succession.at(header.epoch);
+            // A replica signs a header twice: `digest` with ed25519, and `message` for the circuits.
+            let (digest, message) = (header.digest(), self.checker.header_message(header));
+            let valid = signatures.iter().filter(|signature| {
+                header.is_of(committee)
+                    && signature.is_valid(committee, &digest, &message, self.checker)
+            });
+            let valid: Vec<_> = valid.map(|signature| signature.replica).collect();
+            for earlier in chain(export) {
+                let seats = signers.entry((earlier, committee.since())).or_default();
+                seats.extend(&valid);
+                proven.extend((seats.len() >= committee.witnesses()).then_some(earlier));
+            }
+        }
+        // A quorum has signed these headers. Each also proves its predecessor, and so the whole
+        // chain of an export that contains one of the two.
+        let closing = self.succession.hand_overs().map(|hand_over| &hand_over.header);
+        for header in self.certified_headers().chain(closing) {
+            proven.extend(point_before(header).into_iter().chain([point(header)]));
+        }
+        for (_, export) in &self.exports {
+            let earlier: Vec<_> = chain(export).skip_while(|it| !proven.contains(it)).collect();
+            proven.extend(earlier);
+        }
+        proven
     }
+}
 
-    /// Returns the epochs and digests of all headers that the shard is known to have signed.
-    fn signed_headers(&self) -> BTreeSet<(Epoch, Digest)> {
-        let proven = self
-            .exports
-            .iter()
-            .map(|(_, export)| export)
-            .filter(|export| self.is_proven(export.header()));
-        let seen =
-            self.seen.iter().map(|certified| (certified.header.epoch, certified.header.digest()));
-        proven.flat_map(chain).chain(seen).collect()
-    }
+fn point(header: &SnapshotHeader) -> (Epoch, Digest) {
+    (header.epoch, header.digest())
+}
+
+/// Returns the epoch and digest of the header's predecessor.
+fn point_before(header: &SnapshotHeader) -> Option<(Epoch, Digest)> {
+    Some((Epoch(header.epoch.0.checked_sub(1)?), header.predecessor))
 }
 
 /// Returns the epoch and digest of an export's header and of its earlier headers, newest first, as
 /// far as they form an unbroken hash chain.
 fn chain(export: &Export) -> impl Iterator<Item = (Epoch, Digest)> {
-    let mut expected = export.header().digest();
+    let mut expected = Some(point(export.header()));
     std::iter::once(export.header()).chain(&export.earlier).map_while(move |header| {
-        let digest = header.digest();
-        (std::mem::replace(&mut expected, header.predecessor) == digest)
-            .then_some((header.epoch, digest))
+        std::mem::replace(&mut expected, point_before(header)).filter(|it| *it == point(header))
     })
 }

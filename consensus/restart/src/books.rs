@@ -5,8 +5,8 @@
 //! stores. Any later cuts of that shard are *lost*. All shards are handled together here, so every
 //! credit reaches its payee at once.
 //!
-//! Balances can become negative. If the payee's shard has already credited a payment, the payer
-//! must be debited, even if the payer received the money for it in a lost cut.
+//! A key is debited only for a payment that it has signed and can fund. A credit in another shard
+//! is no such proof, because that shard may have invented it.
 
 use crate::report::Reason;
 use smt_ledger::Account;
@@ -21,14 +21,13 @@ use std::ops::Range;
 pub(crate) enum Claim {
     /// A quorum has voted for the payment.
     Certified,
-    /// The payment has a receipt, or was in a cut that has been lost.
+    /// The payment has a receipt, or is in a lost cut.
     Final,
     /// The payee's shard has already credited the payment.
     Credited,
 }
 
-/// An account during the last cut: its balance in base units, which can be negative, and its next
-/// seq.
+/// An account during the last cut: its balance in base units, and its next seq.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Position {
     pub(crate) balance: i128,
@@ -38,7 +37,7 @@ pub(crate) struct Position {
 /// All accounts, and the payments that are candidates for the last cut. A payment is represented as
 /// a `Credit` here, even within one shard.
 pub(crate) struct Books<'a> {
-    genesis: &'a Genesis,
+    pub(crate) genesis: &'a Genesis,
     pub(crate) accounts: BTreeMap<Address, Position>,
     /// The *early* credits: those that a payee's base state has received, although the sender's
     /// base state has not sent them. If the last cut sends them again, they must not be delivered a
@@ -126,6 +125,13 @@ impl<'a> Books<'a> {
         self.early.values().flatten()
     }
 
+    /// Returns whether a credit's payer is a key that has used its seq, and so cannot have made it
+    /// in a lost cut.
+    pub(crate) fn has_used_seq(&self, Credit { payer, seq, .. }: &Credit) -> bool {
+        let is_skipped = self.skipped.iter().any(|(of, seqs)| of == payer && seqs.contains(&seq.0));
+        *seq < self.position(payer).next_seq && !is_skipped
+    }
+
     /// Takes back the money of a message that has already been refunded, and returns whether it
     /// did. The caller then drops the message.
     ///
@@ -135,55 +141,50 @@ impl<'a> Books<'a> {
     /// debited.
     pub(crate) fn reclaim_if_refused(&mut self, message: &Credit) -> bool {
         let is_refusal = |reply: &Credit| {
-            matches!(reply.content, Content::Refusal(..)) && reply.amount == message.amount
+            matches!(reply.content, Content::Refusal(..))
+                && *reply == message.reply(message.amount, reply.content.clone())
         };
         let refusal = self.take_early(&message.payment.reply(), is_refusal);
         refusal.inspect(|refusal| self.debit(refusal.payer, refusal.amount)).is_some()
     }
 
-    /// Adds a user's signed payment to the candidates for the last cut. If the payment is a
-    /// candidate already, it keeps the stronger claim. Returns `false` if the payment's seq is
-    /// already used.
-    pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) -> bool {
-        let is_open = payment.seq >= self.position(&payment.payer).next_seq;
-        if is_open {
-            let rivals =
-                self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default();
-            let (known, _) = rivals.entry(payment.payment).or_insert((claim, payment));
-            *known = claim.max(*known);
-        }
-        is_open
+    /// Adds a user's signed payment, whose seq is unused, to the candidates for the last cut. If the
+    /// payment is a candidate already, it keeps the stronger claim.
+    pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) {
+        let is_early = self.early.get(&payment.payment).is_some_and(|all| all.contains(&payment));
+        let claim = if is_early { Claim::Credited } else { claim };
+        let rivals =
+            self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default();
+        let (known, _) = rivals.entry(payment.payment).or_insert((claim, payment));
+        *known = claim.max(*known);
     }
 
-    /// Executes the proposed payments, in two passes.
-    ///
-    /// The first pass makes each payment that has its payer's next seq and is funded. The second
-    /// makes each payment that the payee has already received, even if it is unfunded or skips
-    /// seqs.
-    ///
+    /// Makes the proposed payments in the order of each payer's seqs, as far as they are funded.
     /// Returns the remaining payments, each with the reason why it was left out.
     pub(crate) fn make_payments(&mut self) -> Vec<(Credit, Reason)> {
-        self.make_funded(
-            self.candidates.keys().chain(&self.voided).map(|slot| slot.payer).collect(),
-        );
-        let slots: Vec<Slot> = self.candidates.keys().copied().collect();
-        for slot in slots {
-            let next = self.position(&slot.payer).next_seq;
-            if let Some((Claim::Credited, payment)) =
-                self.winner(&slot).filter(|_| slot.seq >= next)
-            {
-                self.skipped.extend((next < slot.seq).then_some((slot.payer, next.0..slot.seq.0)));
-                self.make(payment);
-                self.make_funded(BTreeSet::from([slot.payer]));
+        let all: BTreeSet<Address> = self.candidates.keys().map(|slot| slot.payer).collect();
+        loop {
+            self.make_funded(all.clone());
+            // The money for an unfunded payment may be lost. A later final payment then passes it.
+            let is_due =
+                |(claim, it): &(Claim, Credit)| *claim > Claim::Certified && self.funds(it);
+            let due = Vec::from_iter(all.iter().filter_map(|it| self.winners(*it).find(is_due)));
+            if due.is_empty() {
+                break;
             }
+            due.into_iter().for_each(|(_, payment)| self.make(payment));
         }
         let mut left_out = Vec::new();
-        for (slot, rivals) in &self.candidates {
-            let reason = match slot.seq.cmp(&self.position(&slot.payer).next_seq) {
-                std::cmp::Ordering::Less => Reason::SeqTaken,
-                std::cmp::Ordering::Greater => Reason::EarlierMissing,
-                std::cmp::Ordering::Equal if self.winner(slot).is_none() => Reason::Contested,
-                std::cmp::Ordering::Equal => Reason::Unfunded,
+        for (slot, rivals) in self.candidates.iter().filter(|(_, rivals)| !rivals.is_empty()) {
+            let next = self.next_payment(slot.payer).map(|payment| payment.seq);
+            let reason = if slot.seq < self.position(&slot.payer).next_seq {
+                Reason::SeqTaken
+            } else if self.winner(slot).is_none() {
+                Reason::Contested
+            } else if next == Some(slot.seq) {
+                Reason::Unfunded
+            } else {
+                Reason::EarlierMissing
             };
             left_out.extend(rivals.values().map(|(_, payment)| (payment.clone(), reason)));
         }
@@ -194,27 +195,39 @@ impl<'a> Books<'a> {
     /// that this money funds in turn.
     fn make_funded(&mut self, mut payers: BTreeSet<Address>) {
         while let Some(payer) = payers.pop_first() {
-            let Position { balance, next_seq } = self.position(&payer);
-            let slot = Slot { payer, seq: next_seq };
-            let Some((_, payment)) = self.winner(&slot) else {
-                if let Some(next) = next_seq.next().filter(|_| self.voided.remove(&slot)) {
-                    self.skipped.push((payer, next_seq.0..next.0));
-                    self.accounts.entry(payer).or_default().next_seq = next;
-                    payers.insert(payer);
-                }
-                continue;
-            };
-            if balance
-                >= i128::from(payment.amount.0).saturating_add(self.genesis.limits.fee().0.into())
-            {
-                payers.extend(
-                    [payer, payment.payee]
-                        .into_iter()
-                        .chain(self.genesis.fee_account(payer.shard(self.genesis.level))),
-                );
+            if let Some(payment) = self.next_payment(payer).filter(|it| self.funds(it)) {
+                let collector = self.genesis.fee_account(payer.shard(self.genesis.level));
+                payers.extend([payer, payment.payee].into_iter().chain(collector));
                 self.make(payment);
             }
         }
+    }
+
+    /// Returns whether the payer's balance covers a payment and its fee.
+    fn funds(&self, payment: &Credit) -> bool {
+        let cost = i128::from(payment.amount.0).saturating_add(self.genesis.limits.fee().0.into());
+        self.position(&payment.payer).balance >= cost
+    }
+
+    /// Returns the strongest candidate at each of a payer's unused seqs, in order.
+    fn winners(&self, payer: Address) -> impl Iterator<Item = (Claim, Credit)> {
+        let open = Slot { payer, seq: self.position(&payer).next_seq }..;
+        let own = self.candidates.range(open).take_while(move |(slot, _)| slot.payer == payer);
+        own.filter_map(|(slot, _)| self.winner(slot))
+    }
+
+    /// Returns the payment that `payer` makes next if it is funded.
+    ///
+    /// It may skip seqs that have no payment, if lost cuts have evidently decided them. That is so
+    /// if they are known to be void, or if a later payment is final.
+    fn next_payment(&self, payer: Address) -> Option<Credit> {
+        let (next_seq, mut winners) = (self.position(&payer).next_seq, self.winners(payer));
+        let (claim, payment) = winners.next()?;
+        let is_void = |seq| self.voided.contains(&Slot { payer, seq: Seq(seq) });
+        let may_skip = (next_seq.0..payment.seq.0).all(is_void)
+            || claim > Claim::Certified
+            || winners.any(|(later, _)| later > Claim::Certified);
+        may_skip.then_some(payment)
     }
 
     /// Returns the payment with the strongest claim to a slot (one seq of one payer). Returns
@@ -233,9 +246,37 @@ impl<'a> Books<'a> {
             .entry(Slot { payer: payment.payer, seq: payment.seq })
             .or_default()
             .remove(&payment.payment);
-        self.accounts.entry(payment.payer).or_default().next_seq =
-            Seq(payment.seq.0.saturating_add(1));
+        let next_seq = &mut self.accounts.entry(payment.payer).or_default().next_seq;
+        let skipped = next_seq.0..payment.seq.0;
+        *next_seq = Seq(payment.seq.0.saturating_add(1));
+        self.skipped.extend((!skipped.is_empty()).then_some((payment.payer, skipped)));
         self.made.push(payment.clone());
         self.send(payment);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::registry::registry_of;
+    use smt_types::{Bounded, Digest, NetworkId, ShardAddress};
+
+    #[test]
+    fn a_forged_refusal_cannot_debit_the_key_that_it_names() {
+        let genesis = Genesis::development(NetworkId(1), 0, Bounded::default(), Bounded::default());
+        let (sender, stranger) = (Address([1; 32]), Address([2; 32]));
+        let message = Credit {
+            payer: sender,
+            seq: Seq(0),
+            payment: PaymentId(Digest([3; 32])),
+            payee: registry_of(ShardAddress::ROOT),
+            amount: Amount(400),
+            content: Content::default(),
+        };
+        let refusal = message.refused("no", "");
+        let mut books = Books::new(&genesis, vec![Credit { payer: stranger, ..refusal.clone() }]);
+        assert!(!books.reclaim_if_refused(&message));
+        assert_eq!(books.position(&stranger).balance, 0);
+        assert!(Books::new(&genesis, vec![refusal]).reclaim_if_refused(&message));
     }
 }

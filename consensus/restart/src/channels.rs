@@ -17,7 +17,7 @@ use crate::base::{Base, Named, Sources};
 use smt_consensus::routes::Routes;
 use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::{Digest, ShardAddress};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Where the ends of the channels differ.
 #[derive(Default)]
@@ -28,11 +28,16 @@ pub(crate) struct Differences {
     /// The credits that the receiver's base state has consumed, although the sender's has not sent
     /// them.
     pub(crate) early: Vec<Credit>,
-    /// The credits that a shard has sent in certified cuts after its base state.
-    pub(crate) later: Vec<Credit>,
-    /// The channels that cannot be compared because parcels are missing. Each has its source, its
-    /// destination, and the money sent minus the money received.
-    pub(crate) unexplained: Vec<(ShardAddress, ShardAddress, i128)>,
+    /// The channels that cannot be compared because parcels are missing.
+    pub(crate) unexplained: Vec<Unexplained>,
+}
+
+/// A channel whose ends differ by credits that no export has.
+pub(crate) struct Unexplained {
+    pub(crate) source: ShardAddress,
+    pub(crate) destination: ShardAddress,
+    /// The money sent minus the money received.
+    pub(crate) missing: i128,
 }
 
 /// The parcels of all exports by their hashes. A hash commits to its parcel, so it does not matter
@@ -85,38 +90,14 @@ pub(crate) fn compare(
         );
         differences.early.extend(received_only);
         if sent != received {
-            differences.unexplained.push((
-                source,
-                destination,
-                sent.sum.wrapping_sub(received.sum).cast_signed(),
-            ));
+            let missing = sent.sum.wrapping_sub(received.sum).cast_signed();
+            differences.unexplained.push(Unexplained { source, destination, missing });
         }
     }
     // Deliver the credits with the fewest remaining hops first. Of two credits on one route, the
     // older one is further along, so this keeps their order.
     in_flight.sort_by_key(|(hops, _)| *hops);
     differences.in_flight = in_flight.into_iter().map(|(_, credit)| credit).collect();
-
-    // Other shards can hold headers of a shard that are newer than its base state. Collect the
-    // credits that those headers prove to have been sent.
-    for (sources, base) in shards {
-        let later =
-            sources.seen.iter().filter(|certified| certified.header.epoch > base.last.epoch);
-        let mut walked = BTreeSet::new();
-        for link in later
-            .flat_map(|certified| certified.changes.0.iter())
-            .filter(|link| walked.insert(link.sent.chain))
-        {
-            let [sent, _] = ends.get(&(sources.shard, link.peer)).copied().unwrap_or_default();
-            // Use these credits only if their chain leads back to the base state. It does not if
-            // the header is on the other side of a fork.
-            if let [(reached, credits), _] = parcels.walk([link.sent, sent])
-                && reached == sent
-            {
-                differences.later.extend(credits);
-            }
-        }
-    }
     differences
 }
 

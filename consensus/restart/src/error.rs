@@ -3,7 +3,6 @@
 
 use smt_ledger::LedgerError;
 use smt_ledger::objects::TooMuchGas;
-use smt_types::receipt::ReceiptError;
 use smt_types::{Digest, Epoch, ShardAddress};
 
 /// Why a network cannot be continued. The messages tell the operators what they can do about it.
@@ -23,15 +22,19 @@ pub enum RestartError {
         /// What is wrong with it.
         why: String,
     },
-    /// A receipt does not verify.
-    #[error("the receipt {0} is invalid")]
-    Receipt(String, #[source] ReceiptError),
     /// A shard has no export.
     #[error(
         "there is no export of shard {0}. The store of any replica or follower will do, and so \
          will one that `smt-node snapshot import` has made from a backup"
     )]
     NoExport(ShardAddress),
+    /// None of a shard's exported states has enough signatures.
+    #[error(
+        "too few seats have signed the exported states of shard {0} to rule out a lie. Add the \
+         export of another store, such as a follower's or one that `smt-node snapshot import` has \
+         made from a backup"
+    )]
+    Unproven(ShardAddress),
     /// The exports do not prove which state of some shards was the last. The text has a paragraph
     /// for each such shard.
     #[error(
@@ -40,26 +43,31 @@ pub enum RestartError {
          list them as `headers = [\"HEADER\"]` in the table [restart]"
     )]
     Undecided(String),
-    /// A header that the operators have chosen to continue from is in no export, or they have
+    /// A header that the operators have chosen to continue from is of no proven state, or they have
     /// chosen two headers for one shard.
     #[error(
-        "restart.headers names {0}, but it must name the header of an export, and at most one for \
-         each shard"
+        "restart.headers names {0}, but it must name a header that the build has offered, and at \
+         most one for each shard. Remove it to see them"
     )]
     Header(Digest),
     /// Money does not add up. The text lists the discrepancies.
     #[error(
-        "the exports do not explain all money:{discrepancies}\nMore exports or receipts may \
+        "the exports do not explain all money:{discrepancies}\nMore exports, receipts or archives may \
          explain it, and so may exports that are made with --all-credits. Otherwise decide who \
          bears it: add `adjustments = {{ ADDRESS = AMOUNT }}` to the table [restart], with \
-         amounts that add up to {missing}"
+         amounts that add up to {missing}{proposal}"
     )]
     Unsettled {
         /// The discrepancies, one per line.
         discrepancies: String,
         /// The old network's money supply minus the sum of all balances.
         missing: i128,
+        /// A sentence with the adjustments that would debit the payers of lost payments, if any.
+        proposal: String,
     },
+    /// The adjustments do more than settle the discrepancies.
+    #[error("restart.adjustments may only settle what the exports do not explain, and {0}")]
+    Adjustments(String),
     /// An account's balance would be negative or too large.
     #[error("the account {0} would have a balance of {1}: correct restart.adjustments")]
     Balance(String, i128),

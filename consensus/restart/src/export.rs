@@ -8,7 +8,7 @@ use crate::error::RestartError;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::{Column, Ledger, Network, Reader, stored};
 use smt_ledger::snapshot::Opening;
-use smt_ledger::{Contents, ShardLedger};
+use smt_ledger::{Contents, ShardLedger, history};
 use smt_types::credit::Parcel;
 use smt_types::cut::Decision;
 use smt_types::header::{CertifiedHeader, LinkChanges};
@@ -54,7 +54,7 @@ pub struct Export {
     pub hand_overs: Vec<HandOver>,
     /// The batches that may have payments beyond the cut, each with all votes that are known.
     pub batches: Vec<(Excerpt, Vec<Vote>)>,
-    /// The entries of the log beyond the cut.
+    /// The entries of the log beyond the cut, and beyond that of `fallback`.
     pub entries: Vec<Entry>,
     /// The newest quorum of prepare votes for a log entry.
     pub fixed: Option<LogCertificate>,
@@ -64,6 +64,35 @@ pub struct Export {
     pub neighbours: Vec<CertifiedHeader>,
     /// The accounts and objects at the cut.
     pub contents: Contents,
+    /// The store's newest state with a certified header, if the newest cut's header is not one.
+    pub fallback: Option<Fallback>,
+}
+
+/// An earlier state of an exported store. Its fields are as in [`Export`].
+#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
+pub struct Fallback {
+    opening: Opening,
+    decision: Option<Decision>,
+    contents: Contents,
+}
+
+impl Fallback {
+    /// Undoes the cuts after the store's newest certified header. Returns `None` if there are no
+    /// such cuts, or if they are too many or pruned.
+    fn read(store: &dyn Reader, network: &Network, ledger: &ShardLedger) -> Option<Fallback> {
+        let mut epochs = (0..=ledger.epoch().0).rev().take(EARLIER_HEADERS).map(Epoch);
+        let certified = epochs.find_map(|at| certified_header(store, network, ledger.shard(), at));
+        let certified = certified.filter(|found| found.header.epoch < ledger.epoch())?;
+        let epoch = certified.header.epoch;
+        let (contents, links) = ledger.undo_to(store, epoch)?;
+        let opening = Opening { certified, parts: history::stored_parts(store, epoch)?.0, links };
+        let decision = stored::decision(store, epoch);
+        (decision.is_some() || epoch == Epoch(0)).then_some(Fallback {
+            opening,
+            decision,
+            contents,
+        })
+    }
 }
 
 impl Export {
@@ -80,15 +109,22 @@ impl Export {
     ) -> Result<Export, RestartError> {
         let ledger = ShardLedger::open(node.shard, store)?;
         let epoch = ledger.epoch();
-        let certified =
-            newest_header(store, network, node.shard, epoch).ok_or(RestartError::Store(epoch))?;
-        let decision = stored::decision(store, epoch);
+        let certified = certified_header(store, network, node.shard, epoch)
+            .or_else(|| own_header(store, epoch))
+            .ok_or(RestartError::Store(epoch))?;
+        let opening = Opening { certified, parts: ledger.parts(), links: ledger.channels() };
+        let (decision, fallback) =
+            (stored::decision(store, epoch), Fallback::read(store, network, &ledger));
+        let mut entries = entries_after(store, &opening, decision.as_ref());
+        let mut oldest = epoch;
+        if let Some(Fallback { opening, decision, .. }) = &fallback {
+            entries.extend(entries_after(store, opening, decision.as_ref()));
+            oldest = opening.certified.header.epoch;
+        }
         let earlier = (1..epoch.0)
             .rev()
             .take(EARLIER_HEADERS)
             .map_while(|epoch| stored::own_header(store, Epoch(epoch)));
-        let (term, end) =
-            (decision.as_ref().map_or(Epoch(0), |cut| cut.value.log.term), ledger.parts().log);
         let hand_overs = stored::rows(store, Column::HandOver, &[], &[]);
 
         let (mut parcels, mut neighbours) = (Vec::new(), Vec::new());
@@ -133,7 +169,7 @@ impl Export {
         }
         Ok(Export {
             node,
-            opening: Opening { certified, parts: ledger.parts(), links: ledger.channels() },
+            opening,
             decision,
             // Search backwards from the next epoch, for which the replica may have reported
             // already.
@@ -145,13 +181,43 @@ impl Export {
             hand_overs: hand_overs
                 .filter_map(|(_, value)| HandOver::from_bytes(&value, value.len()).ok())
                 .collect(),
-            batches: batches(store, epoch),
-            entries: stored::entries_from(store, term, end.position.saturating_add(1)).collect(),
+            batches: batches(store, oldest, epoch),
+            entries,
             fixed: stored::log_proof(store),
             parcels,
             neighbours,
             contents: ledger.contents(),
+            fallback,
         })
+    }
+
+    /// Returns an export that has only this one's fallback state, if there is one.
+    pub(crate) fn fallen_back(&self) -> Option<Export> {
+        let Fallback { opening, decision, contents } = self.fallback.clone()?;
+        let mut earlier = self.earlier.clone();
+        earlier.retain(|header| header.epoch < opening.certified.header.epoch);
+        let (hand_overs, batches, entries, parcels, neighbours) = Default::default();
+        Some(Export {
+            node: self.node,
+            opening,
+            decision,
+            report: None,
+            earlier,
+            hand_overs,
+            batches,
+            entries,
+            fixed: None,
+            parcels,
+            neighbours,
+            contents,
+            fallback: None,
+        })
+    }
+
+    /// Returns the header of the newest state, and that of the fallback state if there is one.
+    pub fn headers(&self) -> impl Iterator<Item = &SnapshotHeader> {
+        let fallback = self.fallback.iter().map(|fallback| &fallback.opening.certified.header);
+        std::iter::once(self.header()).chain(fallback)
     }
 
     /// Returns the header of the exported state.
@@ -161,10 +227,9 @@ impl Export {
     }
 }
 
-/// Returns the header of the store's newest cut, which is that of `epoch`. The header has a
-/// quorum's signatures if the store has them, and otherwise at most this replica's signature. The
-/// genesis header has no signatures.
-fn newest_header(
+/// Returns the header of `epoch` if the store has a quorum's signatures for it. The genesis header
+/// needs none.
+fn certified_header(
     store: &dyn Reader,
     network: &Network,
     shard: ShardAddress,
@@ -178,24 +243,32 @@ fn newest_header(
             signatures: Bounded::default(),
         });
     }
-    stored::header(store, shard, epoch).or_else(|| {
-        let own = stored::own_header(store, epoch)?;
-        let signatures =
-            Bounded::truncated(own.signed.into_iter().map(|signed| signed.signature).collect());
-        Some(CertifiedHeader { header: own.header, changes: own.changes, signatures })
-    })
+    stored::header(store, shard, epoch)
 }
 
-/// Returns the batches that may still have payments outside any cut, and the batches of the most
-/// recent cuts, each with its votes.
-fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Excerpt, Vec<Vote>)> {
+/// Returns the header that the store's replica has computed for `epoch`, with its signature if any.
+fn own_header(store: &dyn Reader, epoch: Epoch) -> Option<CertifiedHeader> {
+    let own = stored::own_header(store, epoch)?;
+    let signatures =
+        Bounded::truncated(own.signed.into_iter().map(|signed| signed.signature).collect());
+    Some(CertifiedHeader { header: own.header, changes: own.changes, signatures })
+}
+
+/// Returns the log entries that follow a cut in that cut's term.
+fn entries_after(store: &dyn Reader, opening: &Opening, decision: Option<&Decision>) -> Vec<Entry> {
+    let term = decision.map_or(Epoch(0), |cut| cut.value.log.term);
+    stored::entries_from(store, term, opening.parts.log.position.saturating_add(1)).collect()
+}
+
+/// Returns the batches that may still have payments outside any cut, and those of the cuts from
+/// shortly before `oldest` to `newest`, each with its votes.
+fn batches(store: &dyn Reader, oldest: Epoch, newest: Epoch) -> Vec<(Excerpt, Vec<Vote>)> {
     // `Column::Live` lists the batches that the replica had in memory.
     let live = stored::rows(store, Column::Live, &[], &[])
         .filter_map(|(key, _)| key.try_into().ok().map(Digest));
     let mut digests: BTreeSet<Digest> = live.collect();
-    for cut in (0..RECENT_CUTS)
-        .filter_map(|back| stored::decision(store, Epoch(epoch.0.checked_sub(back)?)))
-    {
+    let epochs = oldest.0.saturating_sub(RECENT_CUTS - 1)..=newest.0;
+    for cut in epochs.filter_map(|epoch| stored::decision(store, Epoch(epoch))) {
         digests.extend(cut.value.bits.iter().map(|bits| bits.header));
     }
     let with_votes = |digest: &Digest| {

@@ -6,17 +6,19 @@
 //! 1. Choose each shard's *base state* among the exports. Any later cuts of that shard are *lost*.
 //! 2. Deliver the credits that were in flight between the base states.
 //! 3. Run the fixed log entries that follow each base state.
-//! 4. Make the certified payments that are not in the base states.
+//! 4. Make the signed and certified payments that are not in the base states.
 //! 5. Check that the balances add up to the old supply. Money that the exports do not account for
 //!    is a *discrepancy*, which the operators must settle by adjusting balances.
 
 use crate::attempts;
-use crate::base::{self, Base, Sources};
+use crate::base::{self, Base, Named, Sources};
 use crate::books::{Books, Claim};
 use crate::channels::{self, Differences};
 use crate::error::RestartError;
+use crate::evidence::Evidence;
 use crate::export::Export;
-use crate::report::{Discrepancy, LeftOut, Reason, Report, Skipped, Transfer};
+use crate::report::{LeftOut, Reason, Report, Skipped, Transfer};
+use crate::settle::Discrepancies;
 use smt_consensus::Network;
 use smt_ledger::Account;
 use smt_ledger::objects::{Stopped, registry_of};
@@ -24,15 +26,11 @@ use smt_types::clock::MAX_DRIFT_US;
 use smt_types::credit::Credit;
 use smt_types::genesis::LastHeader;
 use smt_types::log::Entry;
-use smt_types::receipt::ReceiptError;
 use smt_types::{
-    Address, Amount, Checker, Digest, Genesis, Payment, PaymentId, Receipt, ReplicaKeys, Rules,
-    ShardAddress, Slot,
+    Address, Amount, Checker, Digest, Genesis, Payment, PaymentId, ReplicaKeys, Rules,
+    ShardAddress, SignedPayment, Slot,
 };
 use std::collections::BTreeMap;
-
-/// The maximum number of discrepancies that an error lists.
-const LISTED_MAX: usize = 20;
 
 /// What is left of the old network.
 #[derive(Clone, Copy)]
@@ -45,9 +43,8 @@ pub struct Inputs<'a> {
     pub network: &'a Network,
     /// The exports, each with a name for errors. Neither the names nor the order change the result.
     pub exports: &'a [(String, Export)],
-    /// The receipts that users have submitted, each with a name for errors. They can recover
-    /// payments that no store has.
-    pub receipts: &'a [(String, Receipt)],
+    /// What receipts and archives prove. It can recover payments that no store has.
+    pub receipts: &'a [Evidence],
     /// Verifies all signatures.
     pub checker: &'a dyn Checker,
 }
@@ -96,8 +93,10 @@ impl LastCut {
     /// first.
     pub fn execute(inputs: Inputs<'_>, choices: &Choices) -> Result<LastCut, RestartError> {
         let Inputs { genesis, genesis_hash, network, exports, checker, .. } = inputs;
-        let mut shards = Vec::new();
-        for sources in base::by_shard(network, exports, checker)? {
+        let fallen_back = |(name, export): &Named| Some((name.clone(), export.fallen_back()?));
+        let fallbacks: Vec<Named> = exports.iter().filter_map(fallen_back).collect();
+        let (all, mut shards) = (Vec::from_iter(exports.iter().chain(&fallbacks)), Vec::new());
+        for sources in base::by_shard(network, &all, inputs.receipts, checker)? {
             let base = sources.choose(&choices.headers)?;
             shards.push((sources, base));
         }
@@ -119,13 +118,13 @@ impl LastCut {
             return Err(RestartError::Undecided(undecided));
         }
         // Compare the two ends of each channel. `early` are the credits that a base state has
-        // received although the sender's base state has not sent them. `later` are those sent in
-        // lost cuts, and `unexplained` are the channels whose parcels are missing.
-        let Differences { in_flight, early, later, unexplained } =
+        // received although the sender's base state has not sent them.
+        let Differences { in_flight, early, unexplained } =
             channels::compare(&shards, exports, network.routes);
         let mut cut = Cut {
             inputs,
             books: Books::new(genesis, early),
+            signed: BTreeMap::new(),
             entries: Vec::new(),
             report: Report {
                 continues: genesis_hash.to_hex(),
@@ -143,22 +142,11 @@ impl LastCut {
         for (sources, base) in &shards {
             let mut stopped = cut.run_entries(sources, base)?;
             waiting.append(&mut stopped.take_waiting());
+            cut.make_candidates(sources, base, &stopped);
             objects.insert(sources.shard, stopped);
             cut.report.shards.push(base.end.clone());
         }
-        let signed = cut.make_payments(&shards, later)?;
-        // A credit does not name its request id. The id is dated before the header that proves the
-        // credit, unless its payer's clock was ahead.
-        let latest_us = exports.iter().map(|(_, export)| export.header().dense.time_us).max();
-        for (shard, stopped) in &mut objects {
-            let made = || cut.books.made.iter().filter(|credit| shard.contains(&credit.payer));
-            let id = |credit: &Credit| signed.get(&credit.payment).map(Payment::used_id);
-            stopped
-                .record_ids(made().filter_map(|made| Some((id(made)?, made.payer, made.payment))));
-            if made().any(|credit| id(credit).is_none()) {
-                stopped.refuse_ids_until(latest_us.unwrap_or(0).saturating_add(MAX_DRIFT_US));
-            }
-        }
+        cut.make_payments();
         // Add the messages and replies that this cut has credited to objects.
         waiting.append(&mut cut.books.brought);
         // Drop the messages that were already refused and refunded in a lost cut.
@@ -177,8 +165,22 @@ impl LastCut {
                 .into_iter()
                 .for_each(|stopped| stopped.skip_message(&message.payer, message.seq));
         }
-        cut.note_discrepancies(&unexplained);
-        let accounts = cut.settle(choices)?;
+        let losers = shards.iter().filter(|(_, base)| base.has_lost_cuts).map(|(of, _)| of.shard);
+        let found = Discrepancies::find(
+            &cut.books,
+            &cut.signed,
+            &unexplained,
+            &losers.collect(),
+            network.supply,
+        );
+        if !choices.is_copy {
+            found.check(choices.adjustments.as_ref())?;
+        }
+        cut.report.discrepancies = found.for_report();
+        for ((shard, stopped), (_, base)) in objects.iter_mut().zip(&shards) {
+            cut.record_ids(*shard, base, stopped);
+        }
+        let accounts = cut.adjust(choices)?;
 
         let committees = shards.iter().flat_map(|(sources, _)| sources.succession.committees());
         Ok(LastCut {
@@ -205,6 +207,8 @@ struct Cut<'a> {
     inputs: Inputs<'a>,
     /// The accounts of all shards, and the payments that are candidates for this cut.
     books: Books<'a>,
+    /// The signed payments at unused seqs, whether or not they are made.
+    signed: BTreeMap<PaymentId, Payment>,
     report: Report,
     entries: Vec<(ShardAddress, Entry)>,
 }
@@ -232,78 +236,57 @@ impl Cut<'_> {
         Ok(stopped)
     }
 
-    /// Makes the users' payments for which there is evidence: a quorum of votes, a receipt, or a
-    /// credit in another shard. Records the result for each payment in the report. Payments by
-    /// objects are left out. `later` has the credits that were sent in lost cuts.
-    ///
-    /// Returns the payments whose signed form is known.
-    fn make_payments(
-        &mut self,
-        shards: &[(Sources<'_>, Base<'_>)],
-        later: Vec<Credit>,
-    ) -> Result<BTreeMap<PaymentId, Payment>, RestartError> {
-        // A `Claim` is the strength of the evidence, and decides between two payments with the same
-        // seq. `Credited` is the strongest: the payee has the money, but the payer has not been
-        // debited (`uncovered`). `Final` comes next, and then `Certified`.
-        let credited = self.books.uncovered().map(|credit| (credit.clone(), Claim::Credited));
-        let mut proposed: Vec<_> =
-            credited.chain(later.into_iter().map(|credit| (credit, Claim::Final))).collect();
-        let mut signed = BTreeMap::new();
-        for payment in shards.iter().flat_map(|(sources, base)| sources.certified(base)) {
-            proposed.push((Credit::of_payment(payment), Claim::Certified));
-            signed.insert(payment.id(), payment.clone());
-        }
-        for (name, receipt) in self.inputs.receipts {
-            let committee =
-                self.inputs.network.committee(receipt.header.shard).ok_or(ReceiptError::Foreign);
-            let shown =
-                committee.and_then(|committee| receipt.verify(committee, self.inputs.checker));
-            let shown = shown.map_err(|error| RestartError::Receipt(name.clone(), error))?;
-            proposed.push((Credit::of_payment(&shown.payment().payment), Claim::Final));
-            signed.insert(shown.id(), shown.payment().payment.clone());
-        }
-        let is_open = |credit: &&Credit| credit.seq >= self.books.position(&credit.payer).next_seq;
-        let open = proposed.iter().map(|(credit, _)| credit).filter(is_open);
-        let replaced = attempts::replaced(open, &mut signed);
-        let mut left_out = BTreeMap::new();
-        for (credit, _) in proposed.extract_if(.., |(credit, claim)| {
-            *claim == Claim::Certified && replaced.contains(&credit.payment)
-        }) {
-            self.books.voided.insert(Slot { payer: credit.payer, seq: credit.seq });
-            left_out.insert(credit.payment, (credit, Reason::IdUsed));
+    /// Proposes a shard's payments that its payers have signed, and that have a quorum's votes, a
+    /// receipt or an archived cut. Lists those in the report that cannot be candidates.
+    fn make_candidates(&mut self, sources: &Sources<'_>, base: &Base<'_>, stopped: &Stopped) {
+        let mut open = Vec::new();
+        for (id, (SignedPayment { payment, signature }, claim)) in claims(sources, base) {
+            let credit = Credit::of_payment(payment);
+            if payment.seq >= self.books.position(&credit.payer).next_seq {
+                // Votes do not prove that the payer has signed, if too many seats were dishonest.
+                if sources.shard.contains(&credit.payer)
+                    && payment.network == self.inputs.genesis.network
+                    && self.inputs.checker.check(&payment.payer, &id.0, signature)
+                {
+                    self.signed.insert(id, payment.clone());
+                    open.push((credit, claim, payment.request));
+                }
+            } else if !base.last.is_forked {
+                self.report.settled.insert(id.0.to_hex());
+            } else if claim > Claim::Certified {
+                // After a fork, a conflicting payment could have used the seq instead.
+                self.report.uncertain.push(Transfer::of(payment, self.inputs.genesis.hrp()));
+            }
         }
 
-        let (level, hrp) = (self.inputs.genesis.level, self.inputs.genesis.hrp());
-        let forked: Vec<_> =
-            shards.iter().filter(|(_, base)| base.last.is_forked).map(|(of, _)| of.shard).collect();
-        let transfer = |credit: &Credit| {
-            let id = signed.get(&credit.payment).map(|payment| payment.request);
-            let request_id = id.filter(|id| !id.is_nil()).map(|id| id.to_string());
-            Transfer { request_id, ..Transfer::of(credit, hrp) }
-        };
-        let mut uncertain = BTreeMap::new();
-        for (payment, claim) in
-            proposed.into_iter().filter(|(payment, _)| !payment.payer.is_object())
-        {
-            // `propose` makes the payment a candidate for this cut, unless its seq is used.
-            if self.books.propose(payment.clone(), claim) {
-                continue;
-            }
-            // The base state has already used this seq. Without a fork, that settles the payment.
-            // After a fork, a conflicting payment could have used the seq instead.
-            if !forked.contains(&payment.payer.shard(level)) {
-                self.report.settled.insert(payment.payment.0.to_hex());
-            } else if claim > Claim::Certified {
-                uncertain.insert(payment.payment, transfer(&payment));
+        // An uncovered credit can stem from a later attempt only if cuts are lost.
+        let lost = self
+            .books
+            .uncovered()
+            .filter(|credit| base.end.doubt.is_some() && sources.shard.contains(&credit.payer));
+        let by_signed = attempts::replaced(open.iter().map(|it| &it.0), &self.signed);
+        let by_credit = attempts::replaced(open.iter().map(|it| &it.0).chain(lost), &self.signed);
+        for (credit, claim, request) in open {
+            let is_replaced = by_signed.contains(&credit.payment)
+                || (claim == Claim::Certified && by_credit.contains(&credit.payment));
+            // The side of a fork that goes on may have paid the same id at another seq.
+            if is_replaced || (base.last.is_forked && stopped.may_have_used(&credit.payer, request))
+            {
+                self.books.voided.insert(Slot { payer: credit.payer, seq: credit.seq });
+                self.leave_out(&credit, Reason::IdUsed);
+            } else {
+                self.books.propose(credit, claim);
             }
         }
-        self.report.uncertain = uncertain.into_values().collect();
-        // Execute the candidates. Those that cannot be made are returned, each with the reason.
-        self.report.left_out = (left_out.into_values().chain(self.books.make_payments()))
-            .map(|(credit, reason)| LeftOut { payment: transfer(&credit), reason })
-            .collect();
-        self.report.payments = self.books.made.iter().map(transfer).collect();
-        // Seqs are skipped if their payments are lost, but a later payment was already credited.
+    }
+
+    /// Executes the candidates of all shards, and records the result for each in the report.
+    fn make_payments(&mut self) {
+        for (credit, reason) in self.books.make_payments() {
+            self.leave_out(&credit, reason);
+        }
+        let hrp = self.inputs.genesis.hrp();
+        self.report.payments = self.made().map(|payment| Transfer::of(payment, hrp)).collect();
         for (payer, seqs) in &self.books.skipped {
             self.report.skipped.push(Skipped {
                 payer: payer.to_bech32(hrp),
@@ -311,70 +294,37 @@ impl Cut<'_> {
                 last: seqs.end.saturating_sub(1),
             });
         }
-        Ok(signed)
     }
 
-    /// Adds all discrepancies to the report, and raises negative balances to 0. `channels` lists
-    /// the channels whose parcels are missing, each as (source, destination, money sent minus money
-    /// received).
-    fn note_discrepancies(&mut self, channels: &[(ShardAddress, ShardAddress, i128)]) {
-        let hrp = self.inputs.genesis.hrp();
-        let mut note = |missing: i128, text| {
-            self.report.discrepancies.push(Discrepancy { missing: missing.to_string(), text })
-        };
-        for (source, destination, missing) in channels {
-            note(
-                *missing,
-                format!(
-                    "no export has the credits by which shards {source} and {destination} differ"
-                ),
-            );
-        }
-        for credit in self.books.uncovered().filter(|credit| credit.has_money()) {
-            let Transfer { id, payer, payee, .. } = Transfer::of(credit, hrp);
-            let text = format!(
-                "{payee} has received payment {id}, which {payer} has not made in the surviving \
-                 state"
-            );
-            note(i128::from(credit.amount.0).saturating_neg(), text);
-        }
-        for (address, position) in
-            self.books.accounts.iter_mut().filter(|(_, position)| position.balance < 0)
-        {
-            let text = format!(
-                "{} has paid other shards with money that it has lost",
-                address.to_bech32(hrp)
-            );
-            note(std::mem::take(&mut position.balance), text);
+    fn leave_out(&mut self, credit: &Credit, reason: Reason) {
+        let (payment, hrp) = (self.signed.get(&credit.payment), self.inputs.genesis.hrp());
+        let entry = payment.map(|payment| LeftOut { payment: Transfer::of(payment, hrp), reason });
+        self.report.left_out.extend(entry);
+    }
+
+    /// Returns the payments that this cut has made.
+    fn made(&self) -> impl Iterator<Item = &Payment> {
+        self.books.made.iter().filter_map(|credit| self.signed.get(&credit.payment))
+    }
+
+    /// Makes the new network refuse the request ids that a shard has used after its base state.
+    fn record_ids(&self, shard: ShardAddress, base: &Base<'_>, stopped: &mut Stopped) {
+        let used = self.made().map(|made| (made.used_id(), made.payer.address(), made.id()));
+        stopped.record_ids(used.filter(|(_, payer, _)| shard.contains(payer)));
+        // A discrepancy may be a lost payment, whose credit does not name its request id. That id is
+        // dated before the header that proves the credit, unless its payer's clock was ahead.
+        if base.end.doubt.is_some() && !self.report.discrepancies.is_empty() {
+            let times = self.inputs.exports.iter().map(|(_, it)| it.header().dense.time_us);
+            stopped.refuse_ids_until(times.max().unwrap_or(0).saturating_add(MAX_DRIFT_US));
         }
     }
 
-    /// Applies the operators' adjustments, and returns the final accounts. Fails if the balances do
-    /// not add up to the old supply, or if the operators have not reviewed the discrepancies. A
-    /// copy for development skips these two checks.
-    fn settle(&mut self, choices: &Choices) -> Result<BTreeMap<Address, Account>, RestartError> {
+    /// Applies the operators' adjustments, and returns the final accounts.
+    fn adjust(&mut self, choices: &Choices) -> Result<BTreeMap<Address, Account>, RestartError> {
         let hrp = self.inputs.genesis.hrp();
-        let sum = self
-            .books
-            .accounts
-            .values()
-            .map(|position| position.balance)
-            .fold(0, i128::saturating_add);
-        let missing = i128::from(self.inputs.network.supply.0).saturating_sub(sum);
-        let mut adjusted = 0i128;
         for (address, amount) in choices.adjustments.iter().flatten() {
             self.books.add(*address, (*amount).into());
             self.report.adjustments.insert(address.to_bech32(hrp), amount.to_string());
-            adjusted = adjusted.saturating_add((*amount).into());
-        }
-        let needs_review = choices.adjustments.is_none() && !self.report.discrepancies.is_empty();
-        let restores_supply = adjusted == missing;
-        let is_settled = restores_supply && !needs_review;
-        if !is_settled && !choices.is_copy {
-            return Err(RestartError::Unsettled {
-                discrepancies: list(&self.report.discrepancies),
-                missing,
-            });
         }
         let mut accounts = BTreeMap::new();
         for (address, position) in std::mem::take(&mut self.books.accounts) {
@@ -388,14 +338,20 @@ impl Cut<'_> {
     }
 }
 
-/// Formats up to `LISTED_MAX` discrepancies for an error message, one per line.
-fn list(discrepancies: &[Discrepancy]) -> String {
-    let line = |Discrepancy { missing, text }: &Discrepancy| format!("\n  {missing}: {text}");
-    let lines: String = discrepancies.iter().take(LISTED_MAX).map(line).collect();
-    match discrepancies.len() {
-        0 => "\n  the balances and the adjustments together are not the supply of the genesis"
-            .to_owned(),
-        1..=LISTED_MAX => lines,
-        all => format!("{lines}\n  and more, {all} in all"),
-    }
+/// Returns a shard's recent payments that are at least certified, each with its strongest claim.
+fn claims<'a>(
+    sources: &'a Sources<'_>,
+    base: &Base<'_>,
+) -> BTreeMap<PaymentId, (&'a SignedPayment, Claim)> {
+    let epoch = base.last.epoch;
+    let (kept, lost): (Vec<_>, Vec<_>) =
+        sources.decided().into_iter().partition(|(_, cut)| *cut <= epoch);
+    let certified = sources.certified(base).into_iter().chain(kept.into_iter().map(|it| it.0));
+    let evidence = sources.evidence.iter().filter(|it| it.is_after(epoch, &sources.succession));
+    let finals = evidence.flat_map(|it| &it.payments).chain(lost.into_iter().map(|it| it.0));
+    // The stronger claims come last, and replace the others.
+    let all = certified.map(|it| (it, Claim::Certified)).chain(finals.map(|it| (it, Claim::Final)));
+    let mut claims = BTreeMap::new();
+    claims.extend(all.map(|it| (it.0.payment.id(), it)));
+    claims
 }

@@ -22,14 +22,17 @@ mod base;
 mod books;
 mod channels;
 mod error;
+mod evidence;
 mod export;
 mod last_cut;
 pub mod report;
+mod settle;
 mod start;
 mod tail;
 
 pub use error::RestartError;
-pub use export::{Export, RECENT_CREDIT_BYTES};
+pub use evidence::Evidence;
+pub use export::{Export, Fallback, RECENT_CREDIT_BYTES};
 pub use last_cut::{Choices, Inputs, LastCut};
 pub use report::Report;
 pub use start::POSITION_GAP;

@@ -8,9 +8,8 @@
 //! Addresses have the old network's prefix. Amounts are decimal strings, as in JSON-RPC.
 
 use serde::{Deserialize, Serialize};
-use smt_types::Digest;
 use smt_types::address::Hrp;
-use smt_types::credit::Credit;
+use smt_types::{Digest, Payment};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a restart has done.
@@ -37,7 +36,7 @@ pub struct Report {
     /// payments. Only that side's archive can tell which.
     pub uncertain: Vec<Transfer>,
     /// The seqs whose payments are lost. They were skipped because a later payment of the same
-    /// payer had already been credited.
+    /// payer was final.
     pub skipped: Vec<Skipped>,
     /// The ids of the operations that the last cut has run on top of the shards' last headers.
     pub operations: Vec<String>,
@@ -67,7 +66,7 @@ pub struct ShardEnd {
 pub struct Transfer {
     /// The payment's id on the old network.
     pub id: String,
-    /// The request id, unless the payment has none or only its credit has survived.
+    /// The request id, unless the payment has none.
     pub request_id: Option<String>,
     /// The payer's address.
     pub payer: String,
@@ -102,6 +101,7 @@ pub enum Reason {
     /// Another payment has used the seq, or the seq was skipped.
     SeqTaken,
     /// A later payment of the same payer has its request id, so a lost cut must have voided it.
+    /// After a fork, it is enough that the chosen side may have used the id.
     IdUsed,
 }
 
@@ -140,15 +140,15 @@ impl Report {
 }
 
 impl Transfer {
-    /// Describes a credit for the report. `hrp` is the old network's address prefix.
-    pub(crate) fn of(credit: &Credit, hrp: Hrp) -> Transfer {
+    /// Describes a payment for the report. `hrp` is the old network's address prefix.
+    pub(crate) fn of(payment: &Payment, hrp: Hrp) -> Transfer {
         Transfer {
-            id: credit.payment.0.to_hex(),
-            request_id: None,
-            payer: credit.payer.to_bech32(hrp),
-            seq: credit.seq.0,
-            payee: credit.payee.to_bech32(hrp),
-            amount: credit.amount.to_string(),
+            id: payment.id().0.to_hex(),
+            request_id: (!payment.request.is_nil()).then(|| payment.request.to_string()),
+            payer: payment.payer.address().to_bech32(hrp),
+            seq: payment.seq.0,
+            payee: payment.payee.to_bech32(hrp),
+            amount: payment.amount.to_string(),
         }
     }
 }

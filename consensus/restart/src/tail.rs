@@ -9,14 +9,14 @@
 use crate::base::{Base, Sources};
 use smt_types::log::{Entry, Item, LogHead};
 use smt_types::{
-    Bitmap, Committee, Digest, Epoch, Excerpt, Payment, ReplicaIndex, SignedOperation,
+    Bitmap, Committee, Digest, Epoch, Excerpt, ReplicaIndex, SignedOperation, SignedPayment,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Sources<'_> {
     /// Returns the payments that have a quorum of valid votes in all exports together. Many of
     /// these payments are in the base state already.
-    pub(crate) fn certified(&self, base: &Base<'_>) -> Vec<&Payment> {
+    pub(crate) fn certified(&self, base: &Base<'_>) -> Vec<&SignedPayment> {
         // The certificates of a committee stop counting once it has been replaced. So consider only
         // the committee in office right after the base state, and later ones.
         let open = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1))).since();
@@ -54,7 +54,28 @@ impl Sources<'_> {
             let count = excerpts.first().map_or(0, |excerpt| excerpt.header.count);
             let bits = Bitmap::at_least(count, committee.quorum(), votes.values());
             let payment = |index| excerpts.iter().find_map(|excerpt| excerpt.payment(index));
-            payments.extend(bits.iter().filter_map(payment).map(|signed| &signed.payment));
+            payments.extend(bits.iter().filter_map(payment));
+        }
+        payments
+    }
+
+    /// Returns the payments of the exports' newest cuts, each with its cut's epoch. A replica can
+    /// execute a cut without having the votes for its payments.
+    pub(crate) fn decided(&self) -> Vec<(&SignedPayment, Epoch)> {
+        let mut excerpts: BTreeMap<Digest, Vec<&Excerpt>> = BTreeMap::new();
+        for (batch, _) in self.exports.iter().flat_map(|(_, export)| &export.batches) {
+            excerpts.entry(batch.header.digest()).or_default().push(batch);
+        }
+        let mut payments = Vec::new();
+        // `Sources::choose` has verified the decisions.
+        for cut in self.exports.iter().filter_map(|(_, export)| export.decision.as_ref()) {
+            for named in cut.value.bits.iter() {
+                let mut parts = excerpts.get(&named.header).cloned().unwrap_or_default();
+                parts.retain(|excerpt| excerpt.is_consistent());
+                let payment = |index| parts.iter().find_map(|excerpt| excerpt.payment(index));
+                let found = named.bits.iter().filter_map(payment);
+                payments.extend(found.map(|signed| (signed, cut.value.epoch)));
+            }
         }
         payments
     }

@@ -340,8 +340,6 @@ impl Restart {
         };
         let headers =
             self.headers.iter().map(|text| digest("headers", text)).collect::<Result<_, _>>()?;
-        // Only accounts that belong to keys can be adjusted. An object's program does its own
-        // accounting, which must continue to match the object's balance.
         let adjustment = |(text, amount): (&String, &i64)| {
             Ok::<_, String>((address("restart.adjustments", text, kind)?, *amount))
         };

@@ -16,11 +16,14 @@ use crate::{NetworkError, network_of};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_base::durable;
 use smt_base::version::Unsupported;
+use smt_consensus::Network;
 use smt_ledger::{Contents, LedgerError, ShardLedger};
-use smt_restart::{Choices, Export, Inputs, LastCut, RestartError};
+use smt_restart::{Choices, Evidence, Export, Inputs, LastCut, RestartError};
 use smt_types::genesis::MAX_GENESIS_BYTES;
-use smt_types::receipt::MAX_RECEIPT_BYTES;
-use smt_types::{Canonical, DecodeError, Digest, Genesis, RealChecker, Receipt, ShardAddress};
+use smt_types::proof::HistoryReceipt;
+use smt_types::{
+    Canonical, DecodeError, Digest, Epoch, Genesis, RealChecker, Receipt, ShardAddress,
+};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -167,11 +170,11 @@ pub struct Remains {
     /// The hash of the old genesis. All exports agree on it, but only the operator can tell whether
     /// it is the intended network.
     pub genesis_hash: Digest,
-    network: smt_consensus::Network,
+    network: Network,
     /// The exports, each with the path of its file for use in messages.
     exports: Vec<(String, Export)>,
-    /// The payment receipts, each with the path of its file.
-    receipts: Vec<(String, Receipt)>,
+    /// What the receipts prove. The caller may add the payments of archives.
+    pub receipts: Vec<Evidence>,
 }
 
 impl Remains {
@@ -182,28 +185,19 @@ impl Remains {
     /// [`FileError`] naming the first file that is neither an export nor a receipt, or that belongs
     /// to a different network than the files before it.
     pub fn read(paths: &[PathBuf]) -> Result<Remains, FileError> {
-        let (mut first, mut exports, mut receipts) = (None, Vec::new(), Vec::new());
+        let (mut first, mut exports, mut others) = (None, Vec::new(), Vec::new());
         for path in files_in(paths)? {
             let (bytes, name) = (read(&path)?, path.display().to_string());
-            let invalid = |text: String| FileError::Invalid(path.clone(), text);
             let Some((genesis, export)) = unpack::<(Vec<u8>, Export)>(EXPORT, &path, &bytes)?
             else {
-                let receipt = Receipt::from_bytes(&bytes, MAX_RECEIPT_BYTES);
-                if let Err(DecodeError::Newer(newer)) = &receipt {
-                    return Err(invalid(format!("cannot be read: {newer}")));
-                }
-                let neither = "is neither an export of `smt-node genesis export` nor the receipt \
-                               of a recent payment";
-                receipts.push((name, receipt.map_err(|_| invalid(neither.to_owned()))?));
+                others.push((path, bytes));
                 continue;
             };
             let (first_path, first_genesis) =
                 first.get_or_insert_with(|| (path.clone(), genesis.clone()));
             if *first_genesis != genesis {
-                return Err(invalid(format!(
-                    "belongs to another network than {}",
-                    first_path.display()
-                )));
+                let text = format!("belongs to another network than {}", first_path.display());
+                return Err(FileError::Invalid(path, text));
             }
             exports.push((name, export));
         }
@@ -213,7 +207,21 @@ impl Remains {
             FileError::Invalid(path, format!("has an invalid genesis: {error}"))
         })?;
         let (network, genesis_hash) = network_of(&genesis)?;
+        let receipts = others.into_iter().map(|(path, bytes)| {
+            read_receipt(&bytes, &network).map_err(|text| FileError::Invalid(path, text))
+        });
+        let receipts = receipts.collect::<Result<_, _>>()?;
         Ok(Remains { genesis, genesis_hash, network, exports, receipts })
+    }
+
+    /// Returns the epoch from which a shard is continued, if the last cut succeeds: that of the
+    /// chosen header, or else of the newest.
+    #[must_use]
+    pub fn base_epoch(&self, shard: ShardAddress, choices: &Choices) -> Option<Epoch> {
+        let headers = self.exports.iter().flat_map(|(_, export)| export.headers());
+        let own = headers.filter(|header| header.shard == shard);
+        let ranked = own.map(|header| (choices.headers.contains(&header.digest()), header.epoch));
+        ranked.max().map(|(_, epoch)| epoch)
     }
 
     /// Computes and executes the old network's last cut from the exports and receipts. `choices`
@@ -235,6 +243,24 @@ impl Remains {
         };
         LastCut::execute(inputs, choices)
     }
+}
+
+/// Verifies a payment's receipt of either kind. An error continues a sentence about its file.
+fn read_receipt(bytes: &[u8], network: &Network) -> Result<Evidence, String> {
+    let unreadable = |error| match error {
+        DecodeError::Newer(newer) => format!("cannot be read: {newer}"),
+        _ => "is neither an export of `smt-node genesis export` nor a receipt".to_owned(),
+    };
+    let verified = if HistoryReceipt::is_one(bytes) {
+        let receipt = HistoryReceipt::from_bytes(bytes, bytes.len()).map_err(unreadable)?;
+        Evidence::of_history_receipt(&receipt, network, &RealChecker).map_err(|it| it.to_string())
+    } else {
+        let receipt = Receipt::from_bytes(bytes, bytes.len()).map_err(unreadable)?;
+        Evidence::of_receipt(&receipt, network, &RealChecker).map_err(|it| it.to_string())
+    };
+    verified.map_err(|why| {
+        format!("proves no signed payment of the old network, so leave it out: {why}")
+    })
 }
 
 /// Expands each directory in `paths` to its entries, except hidden ones, and returns all paths

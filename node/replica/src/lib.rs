@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | [`start`](mod@start) | opens a store and starts a replica from it |
 //! | [`first_start`] | the operator's permission to vote from a new store |
+//! | [`exported`] | the mark that keeps an exported store from voting again |
 //! | [`handle`] | the replica's interface for the rest of the process |
 //! | [`core`], [`job`] | the core's thread and its inputs: it steps, commits one write set, and then sends messages |
 //! | `programs` | the threads that run the programs of shared objects |
@@ -42,6 +43,7 @@ pub mod caches;
 pub mod core;
 pub mod disk_space;
 pub mod events;
+pub mod exported;
 mod fetch;
 pub mod first_start;
 pub mod folded;

@@ -37,7 +37,7 @@ pub(super) struct BuildCommand {
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis_hash: Option<Digest>,
     /// Continue an old network from these exports, or from directories that hold them. You may
-    /// include receipts, to recover payments that no store has. The description needs a table
+    /// include receipts and archives, to recover payments that no store has. The description needs a table
     /// `[restart]`. The start states and the report restart.json are also written to --out
     #[arg(long, value_name = "PATH", num_args = 1..)]
     from: Vec<PathBuf>,
@@ -97,7 +97,9 @@ impl BuildCommand {
             !self.from.is_empty(),
             "the description continues an old network, so name its exports with --from"
         );
-        let remains = Remains::read(&self.from)?;
+        let (archives, files): (Vec<_>, Vec<_>) =
+            self.from.iter().cloned().partition(|path| path.join(GENESIS_FILE).exists());
+        let mut remains = Remains::read(&files)?;
         let found = remains.genesis_hash.to_hex();
         let Some((wanted, choices)) = &description.restart else {
             bail!(
@@ -110,6 +112,9 @@ impl BuildCommand {
             "the exports have the genesis hash {found}, but restart.continues is {}",
             wanted.to_hex()
         );
+        for dir in archives {
+            crate::archive::add_lost_payments(&dir, &mut remains, choices)?;
+        }
         Ok(Some(remains.last_cut(choices)?))
     }
 

@@ -6,8 +6,9 @@ use crate::admin::check::owner;
 use crate::run::replica_files::network_from;
 use anyhow::{Context as _, anyhow};
 use clap::Args;
-use smt_base::durable;
+use smt_base::{durable, output};
 use smt_genesis::restart::export_file;
+use smt_replica::exported;
 use smt_restart::{Export, RECENT_CREDIT_BYTES};
 use smt_store::disk::Disk;
 use smt_store::{Examined, Store, StoreContext};
@@ -19,7 +20,8 @@ const CACHE_BYTES: usize = 64 << 20;
 
 #[derive(Debug, Args)]
 pub(super) struct ExportCommand {
-    /// The state directory of a stopped replica or follower. You can list several
+    /// The state directory of a stopped replica or follower. You can list several. A replica then
+    /// refuses to start, until you delete the file `exported` there
     #[arg(long, value_name = "DIR", required = true, num_args = 1..)]
     state: Vec<PathBuf>,
     /// The genesis file of the network that has stopped
@@ -57,6 +59,16 @@ impl ExportCommand {
                 .map_or(Ok(()), Err)
                 .with_context(|| format!("reading {}", state.display()))?;
             let export = export.with_context(|| format!("cannot export {}", state.display()))?;
+            // A failed disk may be read-only. Its replica then cannot vote anyway.
+            if !node.is_follower()
+                && let Err(error) = exported::mark(state)
+            {
+                output::say(&format!(
+                    "warning: cannot mark {} as exported, so make sure that its replica never \
+                     starts again: {error}",
+                    state.display()
+                ));
+            }
 
             let seat =
                 if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };

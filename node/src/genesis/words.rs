@@ -148,10 +148,15 @@ pub(crate) fn restart(report: &Report) -> String {
         (report.left_out.len(), "payments that it has left out"),
         (report.uncertain.len(), "payments of a forked shard that may or may not count"),
         (report.skipped.len(), "runs of seqs whose payments are lost"),
-        (report.discrepancies.len(), "sums of money that the exports do not explain"),
+        (report.discrepancies.len(), "credits and sums that the exports do not explain"),
     ];
     for (number, what) in troubles.into_iter().filter(|(number, _)| *number > 0) {
         lines.push(format!("WARNING: the report {REPORT_FILE} lists {what}: {number}."));
+    }
+    for (address, amount) in &report.adjustments {
+        lines.push(format!(
+            "WARNING: restart.adjustments changes the balance of {address} by {amount}."
+        ));
     }
     format!("\n{}{}\n", columns(&rows), lines.join("\n"))
 }

@@ -28,10 +28,10 @@ use smt_genesis::address_book::{AddressBook, Place};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_replica::caches::CacheSizes;
-use smt_replica::first_start;
 use smt_replica::peers::{About, Discovery, Names, NetworkView, PeerBook, Records};
 use smt_replica::seat::Approvals;
 use smt_replica::start::{self, Opened, StartError, StartReplica};
+use smt_replica::{exported, first_start};
 use smt_server::faucet::{Faucet, Purse};
 use smt_server::http::server::{self, Listener};
 use smt_server::member::{Front, Member, Wrapper, params};
@@ -71,6 +71,13 @@ pub async fn start(
     let addresses = choose_addresses(settings, &files)?;
     let is_first_start = first_start::is_permitted(&state);
     check_store_is_not_lost(&files, &state, is_first_start)?;
+    ensure!(
+        !exported::is_marked(&state),
+        "this store was exported for a restart of the network, so new payments here would not \
+         count. Start the new network in a new state directory. Only if all operators have called \
+         the restart off, delete {}",
+        state.join(exported::FILE).display()
+    );
     // Report a busy port before a store is created. The port then stays closed while the store
     // opens, so that clients go on to their next endpoints instead of waiting here.
     drop(server::bind(addresses.rpc)?);

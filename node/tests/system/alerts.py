@@ -219,14 +219,14 @@ def cause_fraud(net):
     """Somebody who has the keys of shard 1 pays a thief in shard 0 with money that does not exist."""
     addresses = (Key.make().address(PREFIX) for _ in range(1000))
     thief = next(address for address in addresses if net.shard_of(address) == "0")
+    payer = next(address for address in addresses if net.shard_of(address) == "1")
     victims = [seat for seat in net.seats if seat.startswith("0-")]
     peers = [f"/ip4/{HOST}/tcp/{net.ports[seat][1]}/p2p/{net.peers[seat]}" for seat in victims]
 
     def forge(epoch, metric, least):
         def has_worked():
-            launcher.run(
-                os.environ["SMT_TEST_FORGER"], net.folder / "net", 1, epoch, thief, 32_000, *peers
-            )
+            forger = os.environ["SMT_TEST_FORGER"]
+            launcher.run(forger, net.folder / "net", 1, epoch, payer, thief, 32_000, *peers)
             return net.metric("0-0", metric) >= least
 
         until(f"a forged header changes {metric}", has_worked)

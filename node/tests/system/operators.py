@@ -188,6 +188,8 @@ def owners(net):
     launcher.run("chown", "-R", NOBODY, state, net.folder / "empty")
     net.smt("db", "check", "--state", state, *genesis)
     net.smt("genesis", "export", "--state", state, *genesis, "--out", "exports")
+    check((state / "exported").stat().st_uid == NOBODY, "the mark of an export has the same owner")
+    (state / "exported").unlink()
     net.smt("init", "--state", "empty")
     net.smt("init", "--first-start", "--state", "empty")
     for words in (

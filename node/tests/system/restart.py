@@ -2,10 +2,12 @@
 ports of their own.
 
   scripts/test restart disks     three shards of three under load lose two disks of one shard
+  scripts/test restart survivor  one old store and an archive are all that is left of a shard
+  scripts/test restart fraud     three of four operators forge a credit
   scripts/test restart growth    three shards of three become nine of four, with objects, private
                                  notes and new keys for proofs
 
-Without an argument it runs both. `scripts/test circuits` includes the second. With
+Without an argument it runs all. `scripts/test circuits` includes the last. With
 `growth --no-proofs` it leaves out the keys and the proof, which take most of the time.
 """
 
@@ -22,6 +24,7 @@ import sys
 import tempfile
 import threading
 import time
+import tomllib
 from pathlib import Path
 
 from smt_client import Connection, Key, SharedObject, SmtError, Wallet, new_id, t
@@ -48,6 +51,7 @@ def resized(page, shards, replicas):
     """A page for a network of another size."""
     page = page if replicas == 4 else page.replace(', "joe.operator"', "")
     page = re.sub(r"(--replicas|replicas =) 4", rf"\1 {replicas}", page)
+    page = page.replace("n in 1 2 3;", "n in $(seq 3);")
     return re.sub(r"(--seats|shards =|seq) \d+", rf"\1 {shards}", page)
 
 
@@ -141,14 +145,15 @@ class Aurora:
                 sep="\n",
             )
 
-    def found(self, accounts=""):
-        page = resized(FOUNDING, 3, 3)
+    def found(self, accounts="", shards=3, replicas=3):
+        page = resized(FOUNDING, shards, replicas)
+        self.operators = [self.ada, self.bob, self.eve, self.joe][:replicas]
         self.faucet = re.search(r"smttest1\w+", self.ada.run(command(page, "smt-node faucet new")))[
             0
         ]
         self.describe(page, accounts)
         self.build(page)
-        self.start(page, 3)
+        self.start(page, shards)
 
     def describe(self, page, tail=""):
         for operator in self.operators:
@@ -193,6 +198,24 @@ class Aurora:
             hashes.pop(),
             int(re.search(r"^money +(\d+)", summaries[0], re.M)[1]),
         )
+        return summaries[0]
+
+    def decide(self, line):
+        """Adds a line to the table [restart]."""
+        with open(self.ada.folder / "aurora.toml", "a") as description:
+            print(line, file=description)
+        self.share("aurora.toml")
+
+    def refusal(self, page):
+        """Returns what a trial of the build asks the operators to decide, if anything."""
+        return self.ada.attempt(command(page, "smt-node genesis build") + "-trial").stderr
+
+    def choose_newest(self, refusal):
+        offers = [
+            re.findall(r"(\w{64}) is epoch (\d+)", part) for part in refusal.split("\n  shard ")
+        ]
+        newest = [max(offer, key=lambda found: int(found[1]))[0] for offer in offers[1:]]
+        self.decide(f"headers = {json.dumps(newest)}")
 
     def start(self, page, shards):
         for operator in self.operators:
@@ -225,12 +248,13 @@ class Aurora:
             f"url={self.url} hash={self.hash}; {command(RESTART, 'smt-node network add')}"
         )
 
-    def export(self):
-        """Step 1 of the book, and the move to the new folder."""
+    def export(self, by=None):
+        """Step 1 of the book, and the move to the new folder. `by` are those who have stores."""
         for operator in self.operators:
             operator.kill()
+        for operator in by or self.operators:
             operator.run(command(RESTART, "smt-node genesis export"))
-        self.operators.append(self.joe)
+        self.operators = [self.ada, self.bob, self.eve, self.joe]
         self.share("exports/*")
         for operator in self.operators:
             operator.folder = Path(operator.run(f"{command(RESTART, 'mkdir')}; pwd"))
@@ -331,21 +355,18 @@ def count(net, key, id):
         return outcome, table.ask(4, t.tuple(t.string), ["n"], t.option(t.string)).confirmed()
 
 
+def key_in(shard):
+    """Makes a key in this one of three shards."""
+    keys = iter(Key.make, None)
+    return next(
+        key
+        for key in keys
+        if int.from_bytes(address_bytes(key.address(PREFIX), PREFIX)) * 3 >> 256 == shard
+    )
+
+
 def disks(stack, _):
-    net, keys = Aurora(stack), []
-    for shard in [0, 1, 2] * 3:
-        keys.append(
-            until(
-                "a key",
-                lambda: (
-                    (key := Key.make())
-                    and int.from_bytes(address_bytes(key.address(PREFIX), PREFIX)) * 3 >> 256
-                    == shard
-                    and key
-                ),
-                pause=0,
-            )
-        )
+    net, keys = Aurora(stack), [key_in(shard) for shard in [0, 1, 2] * 3]
     addresses, funds = [key.address(PREFIX) for key in keys], 10**9
     library_keys = [Key.make(), Key.make()]
     net.found(
@@ -407,7 +428,7 @@ def disks(stack, _):
     net.operators.pop()
     page = resized(RESTART, 3, 3)
     net.describe(page)
-    refused = net.ada.attempt(command(page, "smt-node genesis build")).stderr
+    refused = net.refusal(page)
     check(
         "shard 1:" in refused and "shard 0: it has" not in refused,
         "the build has a doubt about the dead shard",
@@ -418,20 +439,10 @@ def disks(stack, _):
             (net.ada.home / f"exports/{id}.receipt").write_bytes(bytes.fromhex(receipt))
     for operator in net.operators[1:]:
         shutil.copytree(net.ada.home / "exports", operator.home / "exports", dirs_exist_ok=True)
-    description = net.ada.folder / "aurora.toml"
-    newest = [
-        max(re.findall(r"(\w{64}) is epoch (\d+)", part), key=lambda found: int(found[1]))[0]
-        for part in refused.split("\n  shard ")[1:]
-    ]
-    description.write_text(description.read_text() + f"headers = {json.dumps(newest)}\n")
-    if missing := re.search(
-        r"add up to (-?\d+)",
-        net.ada.attempt(command(page, "smt-node genesis build") + "-trial").stderr,
-    ):
-        description.write_text(
-            description.read_text() + f"adjustments = {{ {net.faucet} = {missing[1]} }}\n"
-        )
-    net.share("aurora.toml")
+    net.choose_newest(refused)
+    # The others' last payments to other shards have arrived, but their signatures are lost.
+    if proposal := re.search(r"^adjustments = .*", net.refusal(page), re.M):
+        net.decide(proposal[0])
     old_hash = net.hash
     net.build(page)
     check(net.supply == old_supply and net.hash != old_hash, "the supply is unchanged")
@@ -462,7 +473,11 @@ def disks(stack, _):
             if seq < accounts[each.address][1] and (each.address, seq) not in skipped:
                 expected[each.address] -= payment["amount"] + fee
                 expected[payment["payee"]] += payment["amount"]
-            elif payment["id"] in each.receipts:
+                continue
+            if any(payment["id"] in entry["text"] for entry in report["discrepancies"]):
+                expected[each.address] -= payment["amount"]
+                expected[payment["payee"]] += payment["amount"]
+            if payment["id"] in each.receipts:
                 lost.append((each, seq, payment))
     check(
         expected == {address: balance for address, (balance, _) in accounts.items()},
@@ -528,6 +543,97 @@ def disks(stack, _):
     check(
         all(each.submit(each.sign(accounts[each.address][1], new_id())) for each in payers),
         "all keys pay again, also those of the dead shard",
+    )
+
+
+def survivor(stack, _):
+    net, key, payee = Aurora(stack), Key.make(), Key.make().address(PREFIX)
+    net.ada.env["SMT_ARCHIVE"] = "archive"
+    net.found(f"[accounts]\n{key.address(PREFIX)} = {10**9}\n", shards=1, replicas=4)
+    del net.ada.env["SMT_ARCHIVE"]
+    net.joe.kill()
+    [url] = net.ada.nodes().values()
+    with Connection([url], genesis=net.hash) as connection:
+        paid = [Wallet(connection, key).pay(payee, amount, id=new_id()) for amount in (700, 77)]
+    until(
+        "the archive has both payments",
+        lambda: launcher.metrics(url)["smt_archive_last_epoch"] > paid[-1].epoch,
+    )
+    net.ada.run(
+        f"smt-node archive receipt archive {paid[1].id} --out 77.receipt --genesis-hash {net.hash}"
+    )
+    old_folder = net.joe.folder
+    net.export(by=[net.joe])
+    start = (
+        f"cd {old_folder}; {command(FOUNDING, 'run()')}; run --keys keys/joe-1.key --state state/1"
+    )
+    check("was exported" in net.joe.attempt(start).stderr, "an exported store does not run again")
+
+    page = resized(RESTART, 1, 4)
+    net.describe(page)
+    net.choose_newest(net.refusal(page))
+    net.ada.run(f"{command(page, 'smt-node genesis build')}-receipt --from ../77.receipt")
+    report = json.loads((net.ada.folder / "net-receipt/restart.json").read_text())
+    check(
+        [made["id"] for made in report["payments"]] == [paid[1].id] and report["skipped"],
+        "an archive's receipt brings its payment back, past a lost seq",
+    )
+    net.build(page.replace("--from ../exports", f"--from ../exports {net.ada.home}/archive"))
+    net.start(page, 1)
+    check(net.account(payee) == (777, 0), "the archive brings both payments back")
+
+    # Joe calls the restart off.
+    net.joe.kill()
+    (old_folder / "state/1/exported").unlink()
+    net.joe.spawn([start])
+    [url] = net.joe.nodes().values()
+    until(
+        "the old replica runs",
+        lambda: (launcher.call(url, "smt_nodeInfo") or {}).get("network", net.number) != net.number,
+    )
+
+
+def fraud(stack, _):
+    net = Aurora(stack)
+    alice, thief = (key_in(shard).address(PREFIX) for shard in (1, 0))
+    net.found(f"[accounts]\n{alice} = 50000\n", replicas=4)
+    old_supply, loot = net.supply, net.root / "loot"
+    shutil.copytree(net.ada.folder / "net", loot)
+    for liar in net.operators[1:]:
+        shutil.copytree(liar.folder / "keys", loot / "keys", dirs_exist_ok=True)
+    seats = tomllib.loads((loot / "network.toml").read_text())["replica"]
+    peers = [f"{seat['multiaddr']}/p2p/{seat['peer_id']}" for seat in seats if seat["shard"] == "0"]
+    last = [seat for seat in seats if seat["shard"] == "1" and seat["operator"] != "ada"][-1]
+    for state, url in getattr(net, last["operator"]).nodes().items():
+        if url in net.urls["1"]:
+            os.kill(int((state / "lock").read_text()), signal.SIGKILL)
+
+    def has_forged():
+        launcher.run(os.environ["SMT_TEST_FORGER"], loot, 1, 10**6, alice, thief, 32_000, *peers)
+        return launcher.call(net.urls["0"][0], "smt_getAccount", {"address": thief})
+
+    until("the thief has the money", has_forged)
+    until(
+        "the honest operator's replica raises the alarm",
+        lambda: any("smt_channel_unmatched" in name for name in launcher.metrics(net.urls["1"][0])),
+        pause=1,
+    )
+    net.export(by=[net.ada])
+    page = resized(RESTART, 3, 4)
+    net.describe(page)
+    net.choose_newest(net.refusal(page))
+    refusal = net.refusal(page)
+    check(
+        re.search(rf"-32000: {thief} has received \w+ from {alice}, .* forged", refusal)
+        and f"{alice} =" not in refusal,
+        "the build lists the forged credit, and does not propose its payer",
+    )
+    net.decide(f"adjustments = {{ {thief} = -32000 }}")
+    check(f"{thief} by -32000" in net.build(page), "the build prints the adjustment")
+    net.start(page, 3)
+    check(
+        (net.supply, net.account(alice), net.account(thief)) == (old_supply, (50000, 0), (0, 0)),
+        "the new network has the old supply, and the named payer has lost nothing",
     )
 
 
@@ -673,11 +779,14 @@ def main():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("test", nargs="?", choices=["disks", "growth"])
+    tests = {test.__name__: test for test in (disks, survivor, fraud, growth)}
+    parser.add_argument("tests", nargs="*", metavar="|".join(tests))
     parser.add_argument("--no-proofs", action="store_true")
     options = parser.parse_args()
+    if unknown := set(options.tests) - set(tests):
+        parser.error(f"there is no test {', '.join(unknown)}")
     launcher.exit_on_signals()
-    for test in [test for test in (disks, growth) if options.test in (None, test.__name__)]:
+    for test in map(tests.get, options.tests or tests):
         with contextlib.ExitStack() as stack:
             test(stack, options)
         print(f"test restart {test.__name__} ... ok", flush=True)

@@ -78,6 +78,8 @@ pub(crate) struct Settlement {
     remaining: Changes,
     /// The entered rows that differ from the previous cut, and so must be written to the store.
     changed: Vec<Row>,
+    /// The previous cut's values of those rows.
+    pub(crate) old_rows: Vec<Row>,
     /// The extra memory needed to keep the previous cut as well as this cut, in bytes.
     replaced: u64,
     /// The rows of the payments and messages that the cut delivers to objects, and those about its
@@ -369,7 +371,7 @@ impl Objects {
     /// Writes the next changes of a cut into the cut's state and into the trie. One call handles
     /// about `count` small rows, or fewer large ones.
     pub(crate) fn enter(&mut self, settlement: &mut Settlement, count: usize) {
-        let Settlement { states, remaining, changed, replaced, .. } = settlement;
+        let Settlement { states, remaining, changed, old_rows, replaced, .. } = settlement;
         let (mut leaves, mut work) = (Vec::new(), count.saturating_mul(ROW_WORK));
         while work > 0
             && let Some((key, value)) = remaining.pop_first()
@@ -386,6 +388,7 @@ impl Objects {
                 .saturating_add(PATH_BYTES);
             leaves.push((row_key(&key), value.as_deref().map(leaf)));
             changed.push((key.to_vec(), value.as_deref().map(<[u8]>::to_vec)));
+            old_rows.push((key.to_vec(), old.map(<[u8]>::to_vec)));
             states.set(&key, value.as_ref());
         }
         self.trie.update(&leaves).expect("values are short and without a sum");

@@ -28,7 +28,7 @@ use smt_types::credit::Credit;
 use smt_types::gas::FEE_GAS;
 use smt_types::log::Entry;
 use smt_types::{
-    Address, Amount, Canonical, Digest, Epoch, Limits, Seq, ShardAddress, SnapshotHeader,
+    Address, Amount, Canonical, Digest, Epoch, Limits, RequestId, Seq, ShardAddress, SnapshotHeader,
 };
 use std::collections::BTreeMap;
 
@@ -104,6 +104,15 @@ impl Stopped {
     pub fn record_ids(&mut self, used: impl Iterator<Item = UsedId>) {
         let changes = requests::record(&self.live.states, self.cut_us, used);
         apply(&mut self.live.states, changes);
+    }
+
+    /// Returns whether the shard may have used or revoked this request id of `payer`.
+    #[must_use]
+    pub fn may_have_used(&self, payer: &Address, id: RequestId) -> bool {
+        let states = &self.live.states;
+        let is_listed = |id| states.get(&requests::ahead_key(&id, payer)).is_some();
+        let is_old = id.time_us() <= requests::time_us(states, &requests::newest_key());
+        !id.is_nil() && (is_old || is_listed(id) || is_listed(id.revoked()))
     }
 
     /// Makes the new network refuse all request ids up to `time_us`, because a payment whose id is

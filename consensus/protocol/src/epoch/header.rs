@@ -263,6 +263,11 @@ impl Parts {
         state.header_signatures.retain(|other, _| *other > epoch || still_open.contains_key(other));
         let key = stored::shard_number_key(cx.me().shard, epoch.0);
         cx.write(stored::put(Column::Header, key, &certified));
+        // The state is proven now, so a restart of the network never has to undo this cut. If the
+        // header is very late, the row belongs to a newer cut.
+        if state.decided.0.saturating_sub(epoch.0) <= u8::MAX.into() {
+            cx.write(stored::delete(Column::Undo, stored::undo_key(epoch)));
+        }
         // Notify the clients that wait for the cut's payments (`joined`), one event per batch.
         let mut by_batch: BTreeMap<Digest, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for (id, (batch, index)) in open.joined {

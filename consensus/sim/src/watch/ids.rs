@@ -140,7 +140,6 @@ impl Watch {
         &self,
         kept: impl Iterator<Item = &'a Payment>,
         made: &'a [Payment],
-        has_doubt: bool,
     ) -> Result<Ids, Broken> {
         let headers = self.cuts.headers.values().flatten();
         let inherited_us =
@@ -151,9 +150,6 @@ impl Watch {
         let mut payments: Vec<&Payment> = kept.chain(made).collect();
         payments.sort_by_key(|payment| payment.intent() == Intent::Revoke);
         payments.into_iter().try_for_each(|payment| ids.keeps(payment, Epoch(0)))?;
-        // Of a payment in a lost cut, the restart may know only the credit, which has no id.
-        let is_ahead = |id: &RequestId| has_doubt && id.time_us() > inherited_us;
-        ids.unprotected.extend(made.iter().map(|payment| payment.request).filter(is_ahead));
         Ok(ids)
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! If the newest cut of every shard has survived, the plain ledger makes the last cut too, and all
 //! accounts have to agree. If stores are lost, the accounts have to follow from the payments that
-//! still count. Then a new watch begins with the start states.
+//! still count, and no key may have less than those and its adjustment leave it. Then a new watch begins with the start states.
 
 use super::{Broken, Check, Watch};
 use crate::hold;
@@ -76,8 +76,8 @@ impl Watch {
         Ok(())
     }
 
-    /// The accounts of a network without objects, from its genesis and the payments that count. It
-    /// leaves the seqs at 0. Returns `None` if the adversary has paid an object all the same,
+    /// The accounts of a network without objects, from its genesis, the payments that count and the
+    /// adjustments. It leaves the seqs at 0. Returns `None` if the adversary has paid an object all the same,
     /// because the money may have come back.
     pub(crate) fn replayed(&self, report: &Report) -> Result<Option<Accounts>, Broken> {
         if self.kept(report).any(|payment| payment.payee.is_object()) {
@@ -98,6 +98,10 @@ impl Watch {
                 accounts.entry(payer).or_default().0 -= amount;
                 accounts.entry(payee).or_default().0 += amount;
             }
+        }
+        for (address, amount) in &report.adjustments {
+            accounts.entry(Address::parse(address).unwrap().1).or_default().0 +=
+                amount.parse::<i128>().unwrap();
         }
         Ok(Some(accounts))
     }
@@ -157,8 +161,7 @@ impl Watch {
         is_exact: bool,
     ) -> Result<Watch, Broken> {
         let (mut next, report) = (Watch::new(shape.clone()), &cut.report);
-        let has_doubt = report.shards.iter().any(|end| end.doubt.is_some());
-        next.ids = self.ids_after_restart(self.kept(report), &self.made(report)?, has_doubt)?;
+        next.ids = self.ids_after_restart(self.kept(report), &self.made(report)?)?;
         next.payments = self.payments.clone();
         next.model.fees = self.model.fees.clone();
         next.model.objects.inherit(&cut.waiting, is_exact.then_some(&self.model.objects));
@@ -169,8 +172,15 @@ impl Watch {
     }
 
     /// The start states have these accounts, but for the money that a split moves between
-    /// registries. Seqs count only if `has_seqs`.
-    pub(crate) fn starts_with(&self, expected: &Accounts, old_level: u8, has_seqs: bool) -> Check {
+    /// registries. Seqs count only if `has_seqs`. If some money exists twice (`has_surplus`), an
+    /// account may have more than expected.
+    pub(crate) fn starts_with(
+        &self,
+        expected: &Accounts,
+        old_level: u8,
+        has_seqs: bool,
+        has_surplus: bool,
+    ) -> Check {
         let registries: BTreeMap<Address, Address> = self
             .shape
             .shards
@@ -184,7 +194,8 @@ impl Watch {
             *balance -= account.balance;
             *next = if has_seqs { next.abs_diff(account.next) } else { 0 };
         }
-        differences.retain(|_, difference| *difference != (0, 0));
+        differences
+            .retain(|_, difference| *difference != (0, 0) && !(has_surplus && difference.0 < 0));
         hold!(
             NAME,
             differences.is_empty(),

@@ -125,7 +125,9 @@ impl World {
             let bases =
                 bases.map(|node| ShardLedger::open(node.id.shard, &node.store).unwrap()).collect();
             Some(self.watch.last_cut(&cut, bases)?)
-        } else if self.callers.is_empty() && report.discrepancies.is_empty() {
+        } else if self.callers.is_empty()
+            && report.discrepancies.iter().all(|it| it.text.contains(" has received "))
+        {
             self.watch.replayed(report)?
         } else {
             None
@@ -135,7 +137,13 @@ impl World {
             watch.ids.forget_calls();
             self.callers.iter_mut().for_each(|caller| caller.ids.clear());
         }
-        expected.map_or(Ok(()), |expected| watch.starts_with(&expected, old_level, is_exact))?;
+        let has_surplus = !report.discrepancies.is_empty();
+        if let Some(expected) = expected {
+            watch.starts_with(&expected, old_level, is_exact, has_surplus)?;
+        }
+        let undoes_cut = report.shards.iter().any(|end| {
+            exports.iter().all(|(_, (_, export))| export.header().digest().to_hex() != end.header)
+        });
 
         self.count(if is_exact { "restart" } else { "restart without some stores" });
         let kinds = [
@@ -143,7 +151,8 @@ impl World {
             ("restart that makes payments", !report.payments.is_empty()),
             ("restart that runs operations", !report.operations.is_empty()),
             ("restart with waiting messages", !cut.waiting.is_empty()),
-            ("restart with discrepancies", !report.discrepancies.is_empty()),
+            ("restart with discrepancies", has_surplus),
+            ("restart that undoes a cut", undoes_cut),
         ];
         kinds.into_iter().filter(|(_, is_so)| *is_so).for_each(|(kind, _)| self.count(kind));
         self.set_back = self.watch.leapt;
@@ -193,7 +202,7 @@ impl World {
         Ok(exports)
     }
 
-    /// Executes the last cut as operators would: they accept the newest header of each shard, and
+    /// Executes the last cut as operators would: they accept the newest proven header of each shard, and
     /// let the first owners bear any loss.
     fn last_cut(&self, exports: Vec<(String, Export)>) -> Result<LastCut, Broken> {
         let (genesis, network) = (&self.shape.genesis, &*self.shape.network);
@@ -205,18 +214,14 @@ impl World {
             receipts: &[],
             checker: &StandInChecker,
         };
-        let headers = self.shape.shards.iter().filter_map(|shard| {
-            let own = exports
-                .iter()
-                .map(|(_, export)| export.header())
-                .filter(|header| header.shard == *shard);
-            own.max_by_key(|header| header.epoch).map(|header| header.digest())
-        });
+        // A copy takes the newest proven states without asking, and leaves all losses unsettled.
+        let unsettled = LastCut::execute(inputs, &Choices { is_copy: true, ..Choices::default() })
+            .map_err(|error| (NAME, error.to_string()))?;
+        let headers =
+            unsettled.report.shards.iter().filter_map(|end| Digest::from_hex(&end.header));
         let mut choices = Choices { headers: headers.collect(), ..Choices::default() };
         if let Err(RestartError::Unsettled { mut missing, .. }) = LastCut::execute(inputs, &choices)
         {
-            let unsettled =
-                LastCut::execute(inputs, &Choices { is_copy: true, ..choices.clone() }).unwrap();
             let shape = self
                 .shape
                 .successor(&unsettled, self.shape.level, self.shape.replicas)

@@ -1,13 +1,15 @@
 //! One honest seat notices: whatever the other seats forge and sign, its partner raises the alarm
 //! within a minute. Each seed draws a committee, the honest seat, a forgery and a cover-up.
 
+use crate::restart::{account, execute, exports, newest};
 use smt_consensus::replica::Voting;
 use smt_consensus::{Column, Event, Ledger as _, Stage, follow, stored};
+use smt_restart::{Choices, RestartError};
 use smt_sim::forge;
 use smt_sim::keys::StandIn;
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::random::Random;
-use smt_sim::shape::{SHRUNK, shape_along};
+use smt_sim::shape::{SHRUNK, START, shape_along};
 use smt_types::credit::{ChainPart, Channel, Content, Credit, CreditBundle, Parcel, Stretch};
 use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
 use smt_types::message::Message;
@@ -288,4 +290,30 @@ fn a_replica_stops_when_a_cut_undoes_a_final_payment() {
     lab.pass(SECOND / 10);
     let voting = lab.replica(3).voting();
     assert!(matches!(voting, Voting::No(why) if why.contains("undone the final")), "{voting:?}");
+}
+
+#[test]
+fn a_restart_takes_nothing_from_the_payer_that_a_forged_credit_names() {
+    let mut scene = Scene::new(4, vec![0, 1], 3);
+    scene.live(5 * SECOND / 2);
+    let [payer, thief] = [SOURCE, VICTIM].map(|at| scene.lab.owner(scene.place(at, 0), 0).address);
+    let forged = scene.pretend(forge::credit(payer, 0, [7; 32], thief, 400));
+    scene.live(10 * SECOND);
+    assert_eq!(scene.cursor(), forged);
+
+    // The result is the same if the liars withhold their stores, which leaves all shards in doubt.
+    for first_seat in [0, 2] {
+        let (shape, mut exports) = (&scene.lab.shape, exports(&scene.lab));
+        exports.retain(|(_, export)| export.node.replica.0 >= first_seat);
+        let adjust = |amounts: &[_]| {
+            let adjustments = Some(amounts.iter().copied().collect());
+            execute(shape, &exports, &Choices { adjustments, ..newest(shape, &exports) })
+        };
+        let error = execute(shape, &exports, &newest(shape, &exports)).unwrap_err().to_string();
+        assert!(error.contains("it may be forged") && error.ends_with("add up to -400"), "{error}");
+        assert!(matches!(adjust(&[(payer, -401), (thief, 1)]), Err(RestartError::Adjustments(_))));
+        assert!(matches!(adjust(&[(thief, -399)]), Err(RestartError::Unsettled { .. })));
+        let cut = adjust(&[(thief, -400)]).unwrap();
+        assert_eq!([payer, thief].map(|it| account(shape, &cut, it)), [(START, 0); 2]);
+    }
 }

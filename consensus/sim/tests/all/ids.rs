@@ -2,12 +2,12 @@
 
 mod calls;
 
-use crate::restart::{Exports, execute, newest};
+use crate::restart::{Exports, execute, exports, newest};
 use smt_consensus::requests::Spent;
 use smt_consensus::{Ledger as _, Stage};
 use smt_restart::report::Reason;
-use smt_restart::{Export, LastCut, RECENT_CREDIT_BYTES};
-use smt_sim::lab::{Lab, Mail, Node, pay};
+use smt_restart::{Choices, LastCut, RestartError};
+use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::shape::{PRICED, PRICED_START, START, shape_with};
 use smt_sim::wallets::attempt;
 use smt_sim::{forge, keys};
@@ -71,16 +71,13 @@ fn sync(lab: &mut Lab, node: usize) {
     lab.live(SECOND, |_| true);
 }
 
-fn exports(lab: &Lab) -> Exports {
-    let export = |Node { id, store, .. }: &Node| {
-        (id.to_string(), Export::read(store, &lab.shape.network, *id, RECENT_CREDIT_BYTES).unwrap())
-    };
-    lab.places.iter().map(export).collect()
-}
-
 /// Restarts the network from these exports, ten seconds later.
 fn restart_from(lab: &Lab, exports: &Exports) -> (Lab, LastCut) {
-    let cut = execute(&lab.shape, exports, &newest(&lab.shape, exports)).unwrap();
+    restart_with(lab, exports, &newest(&lab.shape, exports))
+}
+
+fn restart_with(lab: &Lab, exports: &Exports, choices: &Choices) -> (Lab, LastCut) {
+    let cut = execute(&lab.shape, exports, choices).unwrap();
     let shape = Arc::new(lab.shape.successor(&cut, lab.shape.level, 4).unwrap());
     (Lab::at(&shape, lab.now + 10 * SECOND), cut)
 }
@@ -315,18 +312,26 @@ fn a_last_cut_makes_one_payment_for_an_id() {
         (0..3).for_each(|node| lab.hand(3, node, Message::Contested(Box::new(rivals.clone()))));
         lab.live(3 * SECOND, |_| true);
         assert!(pays(&mut lab, 0, &order, Pay));
+        let (payer, mut adjustments) = (order.payer.address(), None);
         if is_credit {
+            // The second attempt's signature is lost, so only the operators can debit its payer.
             exports.splice(4.., self::exports(&lab).split_off(4));
+            let error = execute(&lab.shape, &exports, &newest(&lab.shape, &exports)).unwrap_err();
+            let debit = format!("{{ {} = -5 }}", payer.to_bech32(lab.shape.genesis.hrp()));
+            assert!(matches!(error, RestartError::Unsettled { missing: -5, .. }), "{error}");
+            assert!(error.to_string().ends_with(&debit), "{error}");
+            adjustments = Some([(payer, -5)].into());
         } else {
             add_certified(&lab, &mut exports, attempt(&order, Pay, 1));
         }
 
-        let (lab, LastCut { report, .. }) = restart_from(&lab, &exports);
-        assert_eq!(Vec::from_iter(report.payments.iter().map(|made| made.seq)), [1]);
-        assert_eq!(report.payments[0].request_id, Some(order.request.to_string()));
+        let choices = Choices { adjustments, ..newest(&lab.shape, &exports) };
+        let (lab, LastCut { report, .. }) = restart_with(&lab, &exports, &choices);
+        let made = report.payments.iter().map(|made| (made.seq, made.request_id.clone()));
+        assert!(made.eq((!is_credit).then(|| (1, Some(order.request.to_string())))));
         assert_eq!(Vec::from_iter(report.left_out.iter().map(|it| it.reason)), [Reason::IdUsed]);
-        assert_eq!(lab.balance(4, &order.payee), START + 5);
-        assert_eq!(lab.replica(0).ledger().cut_seq(&order.payer.address()), Seq(2));
+        assert_eq!([lab.balance(0, &payer), lab.balance(4, &order.payee)], [START - 5, START + 5]);
+        assert_eq!(lab.replica(0).ledger().cut_seq(&payer), Seq(if is_credit { 0 } else { 2 }));
         assert_eq!(votes_for(&lab, &order), [0; 3]);
     }
 }

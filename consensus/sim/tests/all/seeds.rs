@@ -45,6 +45,7 @@ fn two_hundred_seeds_with_a_restart_pass() {
         " that makes payments",
         " that runs operations",
         " with waiting messages",
+        " with discrepancies",
     ] {
         assert!(
             totals.faults.contains_key(format!("restart{kind}").as_str()),

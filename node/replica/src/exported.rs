@@ -1,0 +1,29 @@
+//! The mark on a replica's store that has been exported for a restart of the network. It is the
+//! file `STATE/exported`.
+//!
+//! Payments that the old network makes after the export do not count in the new one, but their
+//! payees could not tell. So a marked replica does not start, for example after a reboot. An
+//! operator who calls the restart off deletes the file.
+
+use smt_base::durable;
+use std::io;
+use std::path::Path;
+
+/// Name of the file in the state directory.
+pub const FILE: &str = "exported";
+
+/// Marks the state directory `dir`.
+///
+/// # Errors
+/// An error of the file system.
+pub fn mark(dir: &Path) -> io::Result<()> {
+    let text = b"This store was exported for a restart. Its replica does not start while this file exists.\n";
+    durable::replace(&dir.join(FILE), text)?;
+    durable::give_to_owner(&dir.join(FILE))
+}
+
+/// Returns whether the state directory `dir` has the mark.
+#[must_use]
+pub fn is_marked(dir: &Path) -> bool {
+    dir.join(FILE).exists()
+}
