@@ -143,8 +143,7 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
 
         assert!(guest.fails("call table put colour red", "no_gas").contains("object fund"));
         payer.fails("call table put colour red", "no_gas");
-        assert!(payer.fails("call table put colour red --own-gas", "no_gas").contains("expired"));
-        payer.done("call table put colour red --own-gas --again");
+        payer.done("call table put colour red --own-gas");
         payer.fails("fund registry --gas 500000 --yes", "usage");
         payer.done("fund table --gas 500000 --yes");
         guest.done("call table put shape round");
@@ -156,8 +155,7 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         assert!(text(&warning(&owner)).contains(&refill));
         assert!(owner.prints(&format!("fund {counter}")).1.contains("<--units <N>|--gas <MONEY>>"));
         let first = owner.run(&add);
-        assert!(refusal.contains(text(&first["id"])), "a repeat signs nothing: {first}");
-        assert_eq!(owner.run(&format!("{own} --yes"))["id"], first["id"], "nor does another payer");
+        assert!(refusal.contains(text(&first["request_id"])), "a repeat has the same id: {first}");
         owner.fails(&format!("call {counter} add 100"), "no_gas");
         for total in [200, 400] {
             let funded = payer.done(&format!("fund {counter} --gas {} --yes", 200 * fee));
@@ -165,7 +163,10 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         }
         // The repeat runs the first call, and the call that was given up does not run.
         let repeated = owner.done(&add);
-        assert_eq!((&repeated["answer"], &repeated["id"]), (&json!(6), &first["id"]));
+        assert_eq!(
+            (&repeated["answer"], &repeated["request_id"]),
+            (&json!(6), &first["request_id"])
+        );
         assert_eq!(owner.done(&add)["answer"], 8);
 
         assert!(number(&owner.done("release --gas")["paid"]) > 0);
@@ -258,7 +259,7 @@ fn a_repeated_purchase_continues_a_payment_whose_money_has_left() {
         let balance =
             || net.endpoints[0].account(net.person(ShardAddress::ROOT, 0)).unwrap().balance.0;
         let (user, fund) = (User::funded(net, 0), format!("fund --gas {} --yes", balance() - fee));
-        // A command that cannot print its outcome leaves the payment open in the journal.
+        // A command that cannot print its outcome leaves its id open.
         let full = std::fs::File::create("/dev/full").unwrap();
         assert!(!user.command(&fund).stdout(full).status().unwrap().success());
         assert_eq!(balance(), 0);

@@ -41,8 +41,7 @@ const RATE_WAIT: Duration = Duration::from_secs(2);
 const UNSENT: &[&str] =
     &["closed", "no_genesis", "timeout", "unreachable", "wrong_clock", "wrong_network"];
 /// The error kinds with which an endpoint turns a call away without accepting it.
-const TURNED_AWAY: &[&str] =
-    &["access_denied", "expires_too_late", "no_gas", "rate_used_up", "unknown_object"];
+const TURNED_AWAY: &[&str] = &["access_denied", "expires_too_late", "no_gas", "unknown_object"];
 /// The words in a verdict that name a failure of the program, and not its own refusal.
 const FAILURES: &[&str] =
     &["invalid_arguments", "out_of_fuel", "panicked", "trapped", "unknown_method"];
@@ -102,10 +101,11 @@ impl Connection {
         let place = (id.lane(), Seq(0), id.expires_us());
         let signed =
             self.since(start).sign(&network, signer, terms, place).await.map_err(unsent)?;
-        let mut attempts = Attempts::new(self, self.since(start).deadline(OUTCOME_TIMEOUT));
+        let deadline = self.since(start).deadline(OUTCOME_TIMEOUT);
+        let mut attempts = Attempts::new(self, deadline);
         let outcome = loop {
-            if let Some(end) = attempts.run(self.seek_verdict(&network, &signed)).await.transpose()
-            {
+            let attempt = self.seek_verdict(&network, &signed, deadline);
+            if let Some(end) = attempts.run(attempt).await.transpose() {
                 break end.flatten();
             }
         };
@@ -217,6 +217,7 @@ impl Connection {
         &self,
         network: &Network,
         signed: &SignedOperation,
+        deadline: Instant,
     ) -> Result<Result<Outcome>, Setback> {
         let (params, operation) = (params(signed), &signed.operation);
         let submitted = self.call_once("smt_submitOperation", &params).await;
@@ -227,7 +228,7 @@ impl Connection {
                             call may have run. If the id is new, this device's clock is behind";
                 return Err(Setback::Claim(Error::new("too_old", text)));
             }
-            (Err(_), Err(error)) if is_turned_away(&error) => {
+            (Err(_), Err(error)) if is_turned_away(&error, deadline) => {
                 // This is one endpoint's word, so let a repeat ask another endpoint.
                 self.leave_endpoint();
                 return Err(Setback::End(Error { retryable: false, ..error }));
@@ -246,13 +247,10 @@ impl Connection {
 
 /// Decides how to go on after a call without a request id has failed with `error`.
 fn setback(error: Error, deadline: Instant) -> Setback {
-    let wait = error.number("retry_after_ms").map_or(RATE_WAIT, Duration::from_millis);
-    let is_out_of_time =
-        error.is(&["rate_used_up"]) && wait >= deadline.saturating_duration_since(Instant::now());
     if error.is(&["outcome_unknown", "pruned"]) {
         // Another endpoint may still know the outcome.
         Setback::Claim(Error::outcome_unknown(error))
-    } else if (error.retryable && !is_out_of_time)
+    } else if (error.retryable && !is_turned_away(&error, deadline))
         || error.is(UNSENT)
         || error.is(&["seq_conflict"])
     {
@@ -300,10 +298,13 @@ fn params(signed: &SignedOperation) -> Value {
     json!({ "operation": hex::encode(signed.to_bytes()) })
 }
 
-/// Returns whether the endpoint has refused to accept a call. It runs a guest's call as a trial
-/// first, and marks a failure of that trial as `tried`.
-fn is_turned_away(error: &Error) -> bool {
-    (error.is(TURNED_AWAY) || error.details.contains_key("tried"))
+/// Returns whether the endpoint has refused to accept a call, and waiting until `deadline` would not
+/// help. It runs a guest's call as a trial first, and marks a failure of that trial as `tried`.
+fn is_turned_away(error: &Error, deadline: Instant) -> bool {
+    let wait = error.number("retry_after_ms").map_or(RATE_WAIT, Duration::from_millis);
+    let is_out_of_time =
+        error.is(&["rate_used_up"]) && wait >= deadline.saturating_duration_since(Instant::now());
+    (is_out_of_time || error.is(TURNED_AWAY) || error.details.contains_key("tried"))
         && error.number("ordinal").is_none()
 }
 

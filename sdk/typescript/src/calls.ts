@@ -274,7 +274,7 @@ export class Calls {
       return { ran: readVerdict(bytesOf(verdict), network, call), message };
     } catch (error) {
       if (!(error instanceof SmtError && isOfEndpoint(error))) throw error;
-      if (failure && isTurnedAway(failure)) return failure;
+      if (failure && isTurnedAway(failure) && !isWorthWaiting(failure, deadline)) return failure;
       if (error.is("too_old")) return new SmtError("too_old", FORGOTTEN_CALL);
       if (!error.is("not_yet")) throw error;
       throw failure && !isConclusive(failure) ? failure : unsettled(error.kind, error.message);
@@ -384,7 +384,7 @@ export class Calls {
       // After `seq_conflict`, this call can still win its seq at other replicas. And if one replica
       // has deleted the outcome, another might still have it.
       const retryable = error.is("rate_used_up")
-        ? (Number(error.details.retry_after_ms) || 0) < deadline.leftMs
+        ? isWorthWaiting(error, deadline)
         : error.retryable ||
           error.is("seq_conflict", "wrong_network") ||
           (error.is(...FORGOTTEN) && historyRetriesLeft-- > 0);
@@ -478,6 +478,10 @@ const isTurnedAway = (error: SmtError): boolean =>
   !("ordinal" in error.details) &&
   (error.is(...TURNED_AWAY) ||
     ("tried" in error.details && (error.refused || error.is(...FAILURES))));
+
+/** Returns whether the error reports a used-up rate that recovers before the deadline. */
+const isWorthWaiting = (error: SmtError, deadline: Deadline): boolean =>
+  error.is("rate_used_up") && (Number(error.details.retry_after_ms) || 0) < deadline.leftMs;
 
 /** Returns whether an error reports that the call has run or can never run. */
 const isConclusive = (error: SmtError): boolean =>
