@@ -11,8 +11,8 @@ use std::sync::Once;
 use std::thread::JoinHandle;
 
 use rocksdb::{
-    BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, LruCacheOptions,
-    Options, WriteBufferManager,
+    BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env,
+    LogLevel, LruCacheOptions, Options, WriteBufferManager,
 };
 
 const MIB: usize = 1024 * 1024;
@@ -119,8 +119,12 @@ impl StoreContext {
         table.set_cache_index_and_filter_blocks(true);
         table.set_cache_index_and_filter_blocks_with_high_priority(true);
         table.set_pin_l0_filter_and_index_blocks_in_cache(true);
-        // Use 10 bits per key, and one filter for a whole table instead of one per block.
         table.set_bloom_filter(10.0, false);
+        // Divide each table's filter into small pieces, which needs a divided index too. A table of
+        // short rows has a filter of megabytes. That would not stay in its part of the cache, so
+        // each lookup would read it from the file again.
+        table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
+        table.set_partition_filters(true);
         table.set_optimize_filters_for_memory(true);
 
         let mut options = Options::default()
