@@ -192,7 +192,8 @@ impl Export {
     }
 
     /// Returns an export that has only this one's fallback state, if there is one.
-    pub(crate) fn fallen_back(&self) -> Option<Export> {
+    #[must_use]
+    pub fn fallen_back(&self) -> Option<Export> {
         let Fallback { opening, decision, contents } = self.fallback.clone()?;
         let mut earlier = self.earlier.clone();
         earlier.retain(|header| header.epoch < opening.certified.header.epoch);

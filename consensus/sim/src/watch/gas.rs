@@ -49,6 +49,8 @@ pub struct Metering {
     holders: BTreeMap<ShardAddress, BTreeSet<Address>>,
     /// What cuts have paid to each shard's fee account for gas.
     collected: BTreeMap<ShardAddress, u128>,
+    /// Whether the books before the newest cut are kept too, because a restart may go back to them.
+    pub(crate) keeps_old_books: bool,
     /// How often each kind of event has been checked.
     pub seen: BTreeMap<&'static str, u64>,
 }
@@ -181,6 +183,11 @@ impl Metering {
         Ok(())
     }
 
+    /// Forgets what cuts have paid for a shard's gas, because a restart has lost some of them.
+    pub(super) fn forget_cuts(&mut self, shard: ShardAddress) {
+        self.collected.remove(&shard);
+    }
+
     /// Forgets the books of all entries of a shard but the one at which its log has ended for good.
     pub(super) fn end_at(&mut self, shard: ShardAddress, end: LogPoint) {
         self.books.retain(|(other, point), _| *other != shard || *point == end);
@@ -211,9 +218,11 @@ impl Metering {
             .get(&(shard, end))
             .ok_or_else(|| (PAID, format!("no replica has run {end:?}")))?;
         let owed = books.spent * self.fee / u128::from(FEE_GAS);
-        self.books.retain(|(other, point), _| {
-            *other != shard || point.position > end.position || *point == end
-        });
+        if !self.keeps_old_books {
+            self.books.retain(|(other, point), _| {
+                *other != shard || point.position > end.position || *point == end
+            });
+        }
         Ok(owed - self.collected.insert(shard, owed).unwrap_or(0))
     }
 

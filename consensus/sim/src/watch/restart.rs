@@ -1,18 +1,18 @@
 //! Invariant 36: a new genesis keeps all money and all that was final, and repeats nothing.
 //!
 //! If the newest cut of every shard has survived, the plain ledger makes the last cut too, and all
-//! accounts have to agree. If stores are lost, the accounts have to follow from the payments that
-//! still count, and no key may have less than those and its adjustment leave it. Then a new watch begins with the start states.
+//! accounts have to agree. If stores are lost, the watch replays the payments that still count and
+//! the adjustments, and no key may end up with less. A new watch then begins with the start states.
 
 use super::{Broken, Check, Watch};
 use crate::hold;
 use crate::shape::Shape;
 use smt_consensus::Ledger as _;
+use smt_consensus::ports::Executed;
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::registry_of;
 use smt_restart::{LastCut, Report};
-use smt_types::LogPoint;
-use smt_types::{Address, Canonical as _, Digest, Payment, PaymentId, ShardAddress};
+use smt_types::{Address, Canonical as _, Digest, LogPoint, Payment, PaymentId, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -21,6 +21,9 @@ pub const NAME: &str = "36 a restart keeps what was final";
 
 /// The balances and next seqs of accounts.
 type Accounts = BTreeMap<Address, (i128, u64)>;
+
+/// The state from which a restart continues a shard, and the end of its log.
+type Base = (ShardLedger, LogPoint);
 
 impl Watch {
     /// The payments that a last cut has made, in its order.
@@ -106,29 +109,48 @@ impl Watch {
         Ok(Some(accounts))
     }
 
-    /// Makes the last cut in the plain ledger, and returns its accounts. `bases` has the ledger of
-    /// each shard at its newest cut.
-    pub(crate) fn last_cut(
+    /// Runs a shard's entries of the last cut, and closes its books of gas after them. Returns the
+    /// results, and what the registry owes the fee account.
+    fn run_last_entries(
         &mut self,
         cut: &LastCut,
-        bases: Vec<ShardLedger>,
-    ) -> Result<Accounts, Broken> {
+        base: &ShardLedger,
+        log: LogPoint,
+    ) -> Result<(Vec<Executed>, u128), Broken> {
+        let shard = base.shard();
+        let entries = cut.entries.iter().filter(|(of, _)| *of == shard);
+        let entries: Vec<_> = entries.map(|(_, entry)| Arc::new(entry.clone())).collect();
+        let last = entries.last().map(|entry| &entry.signed.header);
+        let end = last
+            .map_or(log, |header| LogPoint { position: header.position, entry: header.digest() });
+        let (mut copy, mut executed) = (base.clone(), Vec::new());
+        for entry in &entries {
+            let (done, changes) = copy.lend_objects().run(std::slice::from_ref(entry));
+            copy.return_objects(changes);
+            executed.extend(done);
+        }
+        self.gas.runs_entries(base, &Vec::from_iter(entries.into_iter().zip(executed.clone())))?;
+        let fee = self.gas.cut_at(shard, end)?;
+        self.gas.end_at(shard, end);
+        Ok((executed, fee))
+    }
+
+    /// Brings only the books of gas to the last cut, for a restart that has lost cuts or stores.
+    pub(crate) fn close_books(&mut self, cut: &LastCut, bases: Vec<Base>) -> Check {
+        for (base, log) in bases {
+            self.gas.forget_cuts(base.shard());
+            self.run_last_entries(cut, &base, log)?;
+        }
+        Ok(())
+    }
+
+    /// Makes the last cut in the plain ledger, and returns its accounts. `bases` has the ledger of
+    /// each shard at its newest cut.
+    pub(crate) fn last_cut(&mut self, cut: &LastCut, bases: Vec<Base>) -> Result<Accounts, Broken> {
         let mut gas_fees = Vec::new();
-        for base in bases {
-            let (shard, entries) =
-                (base.shard(), cut.entries.iter().filter(|(shard, _)| *shard == base.shard()));
-            let entries: Vec<_> = entries.map(|(_, entry)| Arc::new(entry.clone())).collect();
-            let last = entries.last().map(|entry| &entry.signed.header);
-            let end = last.map_or(base.parts().log, |header| LogPoint {
-                position: header.position,
-                entry: header.digest(),
-            });
-            let (mut copy, mut executed) = (base.clone(), Vec::new());
-            for entry in &entries {
-                let (done, changes) = copy.lend_objects().run(std::slice::from_ref(entry));
-                copy.return_objects(changes);
-                executed.extend(done);
-            }
+        for (base, log) in bases {
+            let shard = base.shard();
+            let (executed, gas_fee) = self.run_last_entries(cut, &base, log)?;
             for ran in executed.iter().flat_map(|executed| &executed.ran) {
                 let node = self.shape.network.seats(shard).next().unwrap();
                 self.outcome(node, &ran.id.0.0, &(ran.ordinal, ran.outcome.clone()).to_bytes())?;
@@ -138,9 +160,7 @@ impl Watch {
                     ran.notes.clone(),
                 )?;
             }
-            self.gas.runs_entries(&base, &entries.into_iter().zip(executed).collect::<Vec<_>>())?;
-            gas_fees.push((shard, self.gas.cut_at(shard, end)? as i128));
-            self.gas.end_at(shard, end);
+            gas_fees.push((shard, gas_fee as i128));
         }
         let made = self.made(&cut.report)?;
         self.model.last_cut(&made.iter().collect::<Vec<_>>(), &gas_fees)?;
@@ -165,9 +185,7 @@ impl Watch {
         next.payments = self.payments.clone();
         next.model.fees = self.model.fees.clone();
         next.model.objects.inherit(&cut.waiting, is_exact.then_some(&self.model.objects));
-        if is_exact {
-            next.gas.inherit(&self.gas, &shape);
-        }
+        next.gas.inherit(&self.gas, &shape);
         Ok(next)
     }
 

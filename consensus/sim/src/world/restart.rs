@@ -20,7 +20,7 @@ use smt_restart::{
 };
 use smt_types::log::position_of;
 use smt_types::message::NodeId;
-use smt_types::{Digest, ReplicaIndex};
+use smt_types::{Digest, LogPoint, ReplicaIndex};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -39,8 +39,8 @@ pub(super) struct Plan {
     backup: Option<(usize, Store)>,
 }
 
-/// An export, with the machine that it is from.
-type Exported = (usize, (String, Export));
+/// An export, with the name of its machine.
+type Exported = (String, Export);
 
 impl Plan {
     /// Draws a plan, and takes out the faults that do not go with it.
@@ -61,6 +61,7 @@ impl Plan {
 impl World {
     pub(super) fn plan_restart(&mut self) {
         if let Some(plan) = &mut self.restart {
+            self.watch.gas.keeps_old_books = true;
             let delay = plan.random.below(self.end - self.now);
             self.at(delay, Event::NewGenesis);
         }
@@ -82,7 +83,7 @@ impl World {
         }
         self.note(|_| "the network is restarted".into());
         let exports = self.stop_and_export(&mut plan)?;
-        let cut = self.last_cut(exports.iter().map(|(_, named)| named.clone()).collect())?;
+        let cut = self.last_cut(&exports)?;
         let (old_level, report) = (self.shape.level, &cut.report);
         let replicas = if self.faults.liars == 0 && self.faults.small.is_none() {
             plan.random.pick(&[3, 4])
@@ -107,6 +108,10 @@ impl World {
         };
         let is_exact = !plan.loses_stores
             && self.shape.shards.iter().copied().zip(&report.shards).all(is_newest);
+        let bases = self.bases(&exports, &cut);
+        if !is_exact {
+            self.watch.close_books(&cut, bases.clone())?;
+        }
         let expected = if is_exact {
             hold!(
                 NAME,
@@ -114,16 +119,6 @@ impl World {
                 "all stores are there, and yet: {:?}",
                 report.discrepancies
             );
-            let base = |header: &String| {
-                exports
-                    .iter()
-                    .find(|(_, (_, export))| export.header().digest().to_hex() == *header)
-                    .unwrap()
-                    .0
-            };
-            let bases = report.shards.iter().map(|end| &self.nodes[base(&end.header)]);
-            let bases =
-                bases.map(|node| ShardLedger::open(node.id.shard, &node.store).unwrap()).collect();
             Some(self.watch.last_cut(&cut, bases)?)
         } else if self.callers.is_empty()
             && report.discrepancies.iter().all(|it| it.text.contains(" has received "))
@@ -142,7 +137,7 @@ impl World {
             watch.starts_with(&expected, old_level, is_exact, has_surplus)?;
         }
         let undoes_cut = report.shards.iter().any(|end| {
-            exports.iter().all(|(_, (_, export))| export.header().digest().to_hex() != end.header)
+            exports.iter().all(|(_, export)| export.header().digest().to_hex() != end.header)
         });
 
         self.count(if is_exact { "restart" } else { "restart without some stores" });
@@ -191,26 +186,35 @@ impl World {
             }
             let export =
                 Export::read(&node.store, &self.shape.network, node.me, RECENT_CREDIT_BYTES);
-            exports.push((
-                number,
-                (
-                    node.id.to_string(),
-                    export.map_err(|error| (NAME, format!("{}: {error}", node.id)))?,
-                ),
-            ));
+            let export = export.map_err(|error| (NAME, format!("{}: {error}", node.id)))?;
+            exports.push((node.id.to_string(), export));
         }
         Ok(exports)
     }
 
-    /// Executes the last cut as operators would: they accept the newest proven header of each shard, and
-    /// let the first owners bear any loss.
-    fn last_cut(&self, exports: Vec<(String, Export)>) -> Result<LastCut, Broken> {
+    /// The state from which the last cut continues each shard, and the end of its log.
+    fn bases(&self, exports: &[Exported], cut: &LastCut) -> Vec<(ShardLedger, LogPoint)> {
+        let newest = exports.iter().map(|(_, export)| export);
+        let earlier = Vec::from_iter(newest.clone().filter_map(Export::fallen_back));
+        let base = |header: &String| {
+            let mut states = newest.clone().chain(&earlier);
+            let state = states.find(|it| it.header().digest().to_hex() == *header).unwrap();
+            let (shard, log) = (state.header().shard, state.opening.parts.log);
+            let (genesis, contents) = (&self.shape.genesis, state.contents.clone());
+            (ShardLedger::from_contents(genesis, shard, contents, log.position).unwrap(), log)
+        };
+        cut.report.shards.iter().map(|end| base(&end.header)).collect()
+    }
+
+    /// Executes the last cut as operators would: they accept the newest proven header of each
+    /// shard, and let the first owners bear any loss.
+    fn last_cut(&self, exports: &[Exported]) -> Result<LastCut, Broken> {
         let (genesis, network) = (&self.shape.genesis, &*self.shape.network);
         let inputs = Inputs {
             genesis,
             genesis_hash: Digest::ZERO,
             network,
-            exports: &exports,
+            exports,
             receipts: &[],
             checker: &StandInChecker,
         };
