@@ -20,7 +20,8 @@ use smt_consensus::Network;
 use smt_ledger::{Contents, LedgerError, ShardLedger};
 use smt_restart::{Choices, Evidence, Export, Inputs, LastCut, RestartError};
 use smt_types::genesis::MAX_GENESIS_BYTES;
-use smt_types::proof::HistoryReceipt;
+use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES};
+use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{
     Canonical, DecodeError, Digest, Epoch, Genesis, RealChecker, Receipt, ShardAddress,
 };
@@ -252,10 +253,11 @@ fn read_receipt(bytes: &[u8], network: &Network) -> Result<Evidence, String> {
         _ => "is neither an export of `smt-node genesis export` nor a receipt".to_owned(),
     };
     let verified = if HistoryReceipt::is_one(bytes) {
-        let receipt = HistoryReceipt::from_bytes(bytes, bytes.len()).map_err(unreadable)?;
+        let receipt =
+            HistoryReceipt::from_bytes(bytes, MAX_HISTORY_RECEIPT_BYTES).map_err(unreadable)?;
         Evidence::of_history_receipt(&receipt, network, &RealChecker).map_err(|it| it.to_string())
     } else {
-        let receipt = Receipt::from_bytes(bytes, bytes.len()).map_err(unreadable)?;
+        let receipt = Receipt::from_bytes(bytes, MAX_RECEIPT_BYTES).map_err(unreadable)?;
         Evidence::of_receipt(&receipt, network, &RealChecker).map_err(|it| it.to_string())
     };
     verified.map_err(|why| {
