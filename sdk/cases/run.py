@@ -82,7 +82,7 @@ def outcome(answer):
 
 
 class Runner:
-    connection = timeout = incoming = None
+    connection = timeout = incoming = changes = None
 
     def connect(self, endpoints, genesis, secret, object, signer, own_gas=False):
         self.close()
@@ -308,6 +308,25 @@ class Runner:
                     "receipt": payment.receipt.hex(),
                     "cursor": payment.cursor,
                 }
+            case "changes", address, after:
+                if self.changes:
+                    self.changes.close()
+                self.changes = connection.changes(address, after)
+            case ["changed"]:
+                change = next(self.changes)
+                return {name: getattr(change, name) for name in ("kind", "amount", "cursor")} | {
+                    "id": change.payment.id,
+                    "receipt": change.payment.receipt.hex(),
+                    "is_recent": time.time() - change.time.timestamp() < 3600,
+                }
+            case ["idle"]:
+                try:
+                    raise AssertionError(self.changes.next(2))
+                except SmtError as error:
+                    assert error.kind == "timeout", error
+                return self.changes.cursor
+            case "newest cursor", address:
+                return connection.newest_cursor(address)
             case "verify receipt", receipt:
                 return verified(connection.verify_receipt(receipt))
             case _:

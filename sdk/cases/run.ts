@@ -7,6 +7,8 @@ import { isDeepStrictEqual } from "node:util";
 import { WebSocket } from "ws";
 import { type Mixture, type Sample, Sampler } from "./Sampler.js";
 import {
+  type AccountStream,
+  type Change,
   Connection,
   type FinalPayment,
   Key,
@@ -68,6 +70,8 @@ let callers: Follower<[string, number]>;
 let session: PresenceSession<string>;
 let operations: Follower<Operation> | undefined;
 let events: Follower<ObjectEvent<number>> | undefined;
+let changes: AccountStream<Change>;
+let nextChange: Promise<IteratorResult<Change, void>> | undefined;
 let incoming: AsyncGenerator<FinalPayment & { cursor: string }>;
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
@@ -312,6 +316,29 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     const payment = (await incoming.next()).value!;
     return { ...verified(payment), receipt: payment.receipt, cursor: payment.cursor };
   },
+  changes: (address, after) => {
+    [changes, nextChange] = [connection.changes(address, { after }), undefined];
+  },
+  changed: async () => {
+    const waiting = nextChange ?? changes.next();
+    nextChange = undefined;
+    const { kind, amount, payment, time, cursor } = (await waiting).value!;
+    return {
+      kind,
+      amount,
+      id: payment.id,
+      receipt: payment.receipt,
+      cursor,
+      is_recent: Date.now() - +time < 3_600_000,
+    };
+  },
+  idle: async () => {
+    nextChange ??= changes.next();
+    const waited = new Promise((resolve) => setTimeout(resolve, 2000));
+    if (await Promise.race([nextChange, waited])) throw new Error("the account is not idle");
+    return changes.cursor ?? null;
+  },
+  "newest cursor": (address) => connection.newestCursor(address),
   "verify receipt": async (receipt) => verified(await connection.verifyReceipt(receipt)),
 };
 

@@ -156,6 +156,10 @@ kinds! {
     /// the node does not know by which payment. The submitted payment may be the one that used the
     /// seq, so sign it again only with the same request id.
     Pruned = "pruned", -32001, false;
+    /// The cursor is not in the network's history, for example because a restart has lost its
+    /// epoch. Go back to your newest cursor that is accepted, and reverse what you have booked
+    /// after it.
+    Undone = "undone", -32001, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
     /// The operation's payer has too little [gas](../build/gas.md), or the object does not pay for

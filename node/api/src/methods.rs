@@ -239,10 +239,11 @@ macro_rules! for_each_method {
                     Custom, Followers, Present,
                     schema::AccountHistory => schema::History,
                     Read, Anyone, 5, None,
-                    &[BadAddress, WrongPrefix, Pruned, NotAvailable, ShardUnavailable],
-                    "An account's payments that are in a cut, in pages: newest first, or oldest \
-                     first to follow an account with `after`. A payment appears a second or two \
-                     after it is final. Empty for an address that has never received a payment.";
+                    &[BadAddress, WrongPrefix, Pruned, Undone, NotAvailable, ShardUnavailable],
+                    "Every change of an account's balance, in pages: newest first, or oldest first \
+                     to follow the account with `after`. A payment appears a second or two after \
+                     it is final. A list that cannot reach the network's founding ends with \
+                     `pruned`.";
                 "smt_getTransaction", GetTransaction, get_transaction, Custom, Followers, Past,
                     schema::ById => schema::Transaction,
                     Read, Anyone, 1, None, &[UnknownTransaction, Pruned, ShardUnavailable],
@@ -412,10 +413,10 @@ macro_rules! for_each_method {
                      which the money goes back. The node cannot tell an unknown id from one that \
                      is still on its way.";
                 "smt_getHistoryReceipt", GetHistoryReceipt, get_history_receipt,
-                    Cuts(address), Followers, Past,
+                    Custom, Followers, Past,
                     schema::RecordQuery => schema::ReceiptReply as Verified,
                     Read, Anyone, 20, None,
-                    &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    &[BadAddress, WrongPrefix, Pruned, Undone, NotYet, ShardUnavailable],
                     "The [history receipt](formats.md#history-receipt) of an object's payment, of \
                      a reply, of a credit from another shard, of a cut's fees, or of an \
                      operation's outcome and events. It can be verified offline. A closed network \
@@ -423,8 +424,8 @@ macro_rules! for_each_method {
                 "smt_getEpochs", GetEpochs, get_epochs, Custom, Followers, Past,
                     schema::EpochsQuery => schema::EpochRows,
                     Read, Redacted, 20, None,
-                    &[UnknownShard, Pruned, AccessDenied, ShardUnavailable],
-                    "Everything that a shard has decided from an epoch on, without gaps: payments, \
+                    &[UnknownShard, Pruned, Undone, NotYet, AccessDenied, ShardUnavailable],
+                    "Everything that a shard has decided after a cursor, without gaps: payments, \
                      credits, operations and events. It waits if there is nothing new, so an \
                      [indexer](../operate/archive.md#feed-an-indexer) calls it in a loop. A closed \
                      network refuses it.";

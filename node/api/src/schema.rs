@@ -462,8 +462,9 @@ pub struct AccountHistory {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
     /// Requests the entries after this position, oldest first. Use an entry's `cursor`, or the
-    /// `next` of a page that was requested with `after`. The empty string starts at the oldest
-    /// entry that the node has. Cannot be combined with `before`.
+    /// `next` of a page that was requested with `after`. To begin, use the empty string for the
+    /// network's founding, `oldest` to accept the part that the node has, or `now` to skip all
+    /// entries so far. Cannot be combined with `before`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
     /// Number of entries, 1 to 100. Default 100.
@@ -505,8 +506,10 @@ pub struct HistoryEntry {
     /// The epoch of the account's shard whose cut includes the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
+    /// The time of that cut, in RFC 3339 and UTC.
+    pub time: String,
     /// The entry's position, for use in `before` and `after`. It is the same at every node, and
-    /// later entries have greater cursors when compared as strings.
+    /// later entries have greater cursors when compared as strings, also after a restart.
     pub cursor: String,
 }
 
@@ -516,11 +519,13 @@ pub struct History {
     /// The entries, newest first, or oldest first with `after`. Within an epoch, the order is the
     /// same on all nodes, but is not chronological.
     pub entries: Vec<HistoryEntry>,
-    /// The `before` for the next page, which has older payments. Absent on the last page. If the
-    /// request had `after`, this is always present, and is the `after` for the next request.
+    /// The `before` for the next page, which has older payments. Absent if there are none. If the
+    /// request had `after`, this is always present, and is the `after` for the next request. Store
+    /// it even if the page is empty, because an old cursor can be pruned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// The first epoch for which the node has the payments. Absent if it has all epochs.
+    /// The first epoch that the node has. Present only if this page reaches that epoch, and the
+    /// account may have entries from before it, or from before a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_epoch: Option<Decimal<u64>>,
 }

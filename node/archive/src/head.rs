@@ -56,6 +56,16 @@ impl Cut {
         self.header.dense.time_us
     }
 
+    /// Returns whether this cut is provably earlier than `time_us`. Epoch 0 has no time. A founding
+    /// is earlier than every date, but a restart can be later than any.
+    #[must_use]
+    pub fn is_before(&self, time_us: u64, genesis: &smt_types::Genesis) -> bool {
+        match self.epoch() {
+            0 => genesis.predecessor.is_none(),
+            _ => self.time_us() < time_us,
+        }
+    }
+
     /// Returns whether the header commits to the state's parts, and the parts commit to `history`.
     fn commits_to(&self, history: &History) -> bool {
         self.header.state == self.parts.digest()

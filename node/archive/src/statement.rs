@@ -32,7 +32,7 @@ use smt_ledger::{Account, AccountProof};
 use smt_trie::Key;
 use smt_types::credit::Credit;
 use smt_types::proof::{Record, slot_key};
-use smt_types::{Address, Amount, Canonical as _, Seq, SignedPayment, Slot};
+use smt_types::{Address, Amount, Canonical as _, Genesis, Seq, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 
@@ -182,10 +182,10 @@ impl Boundary {
     /// Returns whether the head proves that this cut is the last one before `time_us`. That takes
     /// the next cut's header too. The statement must have passed [`Statement::verify`].
     #[must_use]
-    pub fn is_last_before(&self, time_us: u64) -> bool {
+    pub fn is_last_before(&self, time_us: u64, genesis: &Genesis) -> bool {
         let own = self.head.cut(self.epoch);
         let next = self.head.cut(self.epoch.saturating_add(1));
-        own.is_some_and(|cut| cut.epoch() == 0 || cut.time_us() < time_us)
+        own.is_some_and(|cut| cut.is_before(time_us, genesis))
             && next.is_some_and(|cut| cut.time_us() >= time_us)
     }
 

@@ -119,9 +119,11 @@ export interface History {
     /** Whether this is the sum of the fees that the account has earned in `epoch`. */
     collected?: boolean;
     epoch?: string;
+    /** The time of that epoch's cut, in RFC 3339. */
+    time: string;
   }[];
   /** The cursor for the next page, which has older payments. */
   next?: string;
-  /** The oldest epoch whose payments the node has. Absent if it has all epochs. */
+  /** The node's oldest epoch, if this page reaches it and there may be earlier payments. */
   first_epoch?: string;
 }

@@ -20,9 +20,9 @@ use smt_base::lock;
 use smt_consensus::{Column, Reader, Write, stored};
 use smt_ledger::history::Body;
 use smt_store::disk::Committed;
-use smt_store::{KeyRange, Order, Store};
+use smt_store::{KeyRange, Order, Store, StoreError};
 use smt_types::proof::{HistoryReceipt, Record};
-use smt_types::{Address, Canonical as _, Digest, Epoch};
+use smt_types::{Address, Canonical as _, Digest, Epoch, SnapshotHeader};
 use std::sync::{Arc, Mutex};
 use tracing::error;
 
@@ -212,20 +212,30 @@ impl Past {
         archived.map_or(stored_from, |first| Epoch(if first > 1 { first } else { 0 }))
     }
 
-    /// Returns the digest of the header of `epoch` in this node's own chain of headers. If the
-    /// store lacks that header, the digest is taken from the next epoch's header, which names its
-    /// predecessor. The next header can come from the store or from an indexed segment.
-    pub(crate) fn digest_of(&self, epoch: u64) -> Option<Digest> {
-        let next = epoch.checked_add(1)?;
-        let header =
-            |epoch| stored::own_header(&self.reader(), Epoch(epoch)).map(|stored| stored.header);
+    /// Returns the newest epoch whose header the store has.
+    pub fn newest(&self) -> u64 {
+        let rows = self.store.scan(Column::OwnHeader, &KeyRange::all(), Order::Descending, 1);
+        rows.unwrap_or_default().first().and_then(|(key, _)| stored::number_of(key)).unwrap_or(0)
+    }
+
+    /// Returns the header of `epoch` in this node's own chain of headers, from the store or from an
+    /// indexed segment.
+    pub fn header(&self, epoch: u64) -> Option<SnapshotHeader> {
+        if epoch == 0 {
+            return Some(self.trust.genesis.clone());
+        }
         let archived = || {
-            let folder = self.folder.as_ref().filter(|_| self.searchable().contains(&next))?;
-            Some(folder.segment_of(next).ok()?.head().cut(next)?.header.clone())
+            let folder = self.folder.as_ref().filter(|_| self.searchable().contains(&epoch))?;
+            Some(folder.segment_of(epoch).ok()?.head().cut(epoch)?.header.clone())
         };
-        header(epoch)
-            .map(|own| own.digest())
-            .or_else(|| Some(header(next).or_else(archived)?.predecessor))
+        stored::own_header(&self.reader(), Epoch(epoch)).map(|own| own.header).or_else(archived)
+    }
+
+    /// Returns the digest of the header of `epoch` in this node's own chain of headers. The next
+    /// header is enough for that, because it names its predecessor.
+    pub fn digest_of(&self, epoch: u64) -> Option<Digest> {
+        let named = || Some(self.header(epoch.checked_add(1)?)?.predecessor);
+        self.header(epoch).map(|header| header.digest()).or_else(named)
     }
 
     /// Calls `read` on the segment that contains `epoch`. If the file turns out to be damaged, it
@@ -376,20 +386,35 @@ impl Past {
     }
 
     /// Returns up to `limit` archived epochs of `span` in which an account has paid or was paid.
-    pub fn epochs_of(&self, account: &Address, span: Span, order: Order, limit: usize) -> Vec<u64> {
+    ///
+    /// # Errors
+    /// [`StoreError`] if the index cannot be read.
+    pub fn epochs_of(
+        &self,
+        account: &Address,
+        span: Span,
+        order: Order,
+        limit: usize,
+    ) -> Result<Vec<u64>, StoreError> {
         self.epochs_with(tag_of_address(account), span, order, limit)
     }
 
     /// Returns up to `limit` epochs of `span` that the index lists under `tag`, in the given order.
-    fn epochs_with(&self, tag: Tag, span: Span, order: Order, limit: usize) -> Vec<u64> {
+    fn epochs_with(
+        &self,
+        tag: Tag,
+        span: Span,
+        order: Order,
+        limit: usize,
+    ) -> Result<Vec<u64>, StoreError> {
         if self.folder.is_none() || span.count() == 0 {
-            return Vec::new();
+            return Ok(Vec::new());
         }
         let range = KeyRange::all()
             .from(&index_key(tag, span.first))
             .before(&index_key(tag, span.last.saturating_add(1)));
-        let rows = self.store.scan(Column::Archived, &range, order, limit).unwrap_or_default();
-        rows.iter().filter_map(|(key, _)| stored::number_of(key)).collect()
+        let rows = self.store.scan(Column::Archived, &range, order, limit)?;
+        Ok(rows.iter().filter_map(|(key, _)| stored::number_of(key)).collect())
     }
 
     /// Returns the archived epochs that the index lists for this id, newest first. Recent epochs,
@@ -397,6 +422,7 @@ impl Past {
     fn epochs_of_id(&self, id: &Digest) -> Vec<u64> {
         let older = Span { first: 1, last: stored::first_kept(&self.reader()).0.saturating_sub(1) };
         self.epochs_with(tag_of_id(id), older, Order::Descending, EPOCHS_OF_ID_MAX)
+            .unwrap_or_default()
     }
 
     /// Returns whether [`Past::find`] could find this id. The check is cheap, because it reads no

@@ -41,7 +41,7 @@ const CORE_QUERIES_MAX: usize = 256;
 
 /// The errors that an outdated state can cause. For example, an account may seem unknown only
 /// because this node has missed the first payment to it.
-const MAYBE_MISSED: [ErrorKind; 9] = [
+const MAYBE_MISSED: [ErrorKind; 10] = [
     ErrorKind::UnknownAccount,
     ErrorKind::UnknownTransaction,
     ErrorKind::UnknownObject,
@@ -51,6 +51,7 @@ const MAYBE_MISSED: [ErrorKind; 9] = [
     ErrorKind::SeqTooHigh,
     ErrorKind::NotYet,
     ErrorKind::Pruned,
+    ErrorKind::Undone,
 ];
 
 /// The local replica. Clones are cheap.
@@ -219,6 +220,20 @@ impl Node {
         let handle = self.handle.clone();
         // All queries of the archive wait in one queue, so that they do not hold up getters.
         getters::run(LineId::Archive, move || search(&handle.past)).await
+    }
+
+    /// Runs `read`, which reads headers from the epoch `oldest` on. If the store has deleted that
+    /// header, the work waits in the archive's queue, because opening a segment is costly.
+    pub(crate) async fn read_headers<T: Send + 'static>(
+        &self,
+        oldest: u64,
+        read: impl FnOnce(&Past) -> T + Send + 'static,
+    ) -> Result<T, RpcError> {
+        if oldest >= stored::thinned(&self.committed()).0 {
+            return Ok(tokio::task::block_in_place(|| read(&self.handle.past)));
+        }
+        let handle = self.handle.clone();
+        getters::run(LineId::Archive, move || read(&handle.past)).await
     }
 
     /// Returns the payment, credit or operation with this id, and its epoch, from the archive.

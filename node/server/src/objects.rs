@@ -31,7 +31,7 @@ use log::{Log, PAGE_BYTES};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
-use smt_consensus::{Done, Unordered, stored};
+use smt_consensus::{Column, Done, Unordered, stored};
 use smt_ledger::objects::{
     Attempt, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection, Touched,
 };
@@ -276,11 +276,18 @@ impl Objects {
         let page =
             getters::run(LineId::Scans(object), move || log.page(object, from, ran, limit)).await?;
         page.ok_or_else(|| {
-            node::pruned(
-                "older operations were deleted here, or never fetched",
-                self.node.first_in_store(),
-            )
+            let text = "older operations were deleted here, never fetched, or ran before a restart";
+            node::pruned(text, self.node.first_in_store())
+                .with("first_ordinal", self.first_position().map_or(end, |first| ordinal(first, 0)))
         })
+    }
+
+    /// Returns the position from which the store has all entries of the log, if it has any.
+    fn first_position(&self) -> Option<u64> {
+        let reader = self.node.committed();
+        let from = stored::fetched_position(&reader).saturating_add(1).to_be_bytes();
+        let (key, _) = stored::rows(&reader, Column::Entry, &[], &from).next()?;
+        key.first_chunk().copied().map(u64::from_be_bytes)
     }
 
     /// Returns the position of the last log entry that has run here, or an error if `object` is

@@ -8,6 +8,7 @@
 //! | --- | --- |
 //! | [`accounts`], `histories` | balances, credits and account histories of this shard |
 //! | [`epochs`] | everything that this shard has decided, for indexers |
+//! | [`cursor`] | the positions at which clients continue those two lists |
 //! | [`receipts`], `batches` | build receipts from stored batches |
 //! | [`lookup`], [`requests`] | find payments by their ids, and by their request ids |
 //! | [`records`] | proves credits and outcomes with the shard's history |
@@ -16,6 +17,7 @@
 pub(crate) mod accounts;
 pub(crate) mod batches;
 mod counters;
+pub(crate) mod cursor;
 pub(crate) mod epochs;
 mod histories;
 pub(crate) mod lookup;

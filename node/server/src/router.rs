@@ -222,19 +222,29 @@ impl Router {
         self.retry_if_pruned::<methods::GetReceipt>(shard, &params, answer).await
     }
 
+    /// Routes `smt_getHistoryReceipt` to the shard of the account, and there to a replica with an
+    /// archive if the entry has been pruned.
+    async fn get_history_receipt(
+        &self,
+        params: schema::RecordQuery,
+    ) -> Result<schema::ReceiptReply, RpcError> {
+        let shard = self.node.home(&params.address)?;
+        let answer =
+            self.answer_in::<methods::GetHistoryReceipt>(shard, CUTS, params.clone()).await;
+        self.retry_if_pruned::<methods::GetHistoryReceipt>(shard, &params, answer).await
+    }
+
     /// Routes `smt_getEpochs`, which lists the transactions of a shard's epochs. If they have been
-    /// pruned, it looks for a replica with an archive.
+    /// pruned in another shard, it looks for a replica with an archive. For its own shard, a node
+    /// gives nobody's word but its own.
     async fn get_epochs(&self, params: schema::EpochsQuery) -> Result<schema::EpochRows, RpcError> {
-        let shard = self.node.shard(&params.shard)?;
-        let answer = match self.node.is_in(shard) {
-            true => self.answer_here::<methods::GetEpochs>(params.clone()).await,
-            false => {
-                // A `waiting` request may wait at the replica until the client's deadline.
-                self.forwarder
-                    .ask_shard(shard, &Request::waiting(methods::GetEpochs::NAME, &params))
-                    .await
-            }
-        };
+        let shard = epochs::shard_of(&self.node, &params)?;
+        if self.node.is_in(shard) {
+            return self.answer_here::<methods::GetEpochs>(params).await;
+        }
+        // A `waiting` request may wait at the replica until the client's deadline.
+        let request = Request::waiting(methods::GetEpochs::NAME, &params);
+        let answer = self.forwarder.ask_shard(shard, &request).await;
         self.retry_if_pruned::<methods::GetEpochs>(shard, &params, answer).await
     }
 
@@ -332,19 +342,16 @@ impl Router {
         params: schema::AccountHistory,
     ) -> Result<schema::History, RpcError> {
         let shard = self.node.home(&params.address)?;
-        // Tell the forwarder how many early epochs a page leaves out, so that it can ask a replica
-        // that keeps more. Only the page at the oldest end of a history can silently leave epochs
-        // out. Any other page fails with `pruned` instead.
-        let (is_forwards, is_from_start) =
-            (params.after.is_some(), params.after.as_deref() == Some(""));
-        let missed = |page: &schema::History| {
-            let is_oldest = if is_forwards { is_from_start } else { page.next.is_none() };
-            page.first_epoch.filter(|_| is_oldest).map_or(0, |first| first.0)
-        };
-        // Not every node keeps account histories.
+        // A node that keeps histories does not fill its gaps from a replica, because a list has no
+        // proof that it is complete.
         let history = if self.node.is_in(shard) && self.node.handle.has_histories {
             self.answer_here::<methods::GetAccountHistory>(params).await?
         } else {
+            // Tell the forwarder how many early epochs a page leaves out, so that it can ask a
+            // replica that keeps more.
+            let missed = |page: &schema::History| {
+                page.first_epoch.map_or(0, |first| first.0.saturating_sub(1))
+            };
             let request = Request::of::<methods::GetAccountHistory>(&params);
             self.forwarder.ask_for_longest_past(shard, &request, missed).await?
         };
@@ -632,6 +639,7 @@ implement!(Routed::call(router, params) {
     CallFaucet => context::within(params.timeout(), router.faucet.call(params)),
     GetOutcome => context::within(params.timeout(), router.get_outcome(params)),
     GetReceipt => router.get_receipt(params),
+    GetHistoryReceipt => router.get_history_receipt(params),
     GetEpochs => context::within(params.timeout(), router.get_epochs(params)),
     GetAccount => router.get_account(params),
     GetAccountHistory => router.get_account_history(params),

@@ -237,8 +237,8 @@ impl VerifyStatement {
 
     /// Checks that a verified statement has the account and the period that the user expects.
     fn check_scope(&self, statement: &Statement) -> anyhow::Result<()> {
+        let genesis = self.pinned.check(&statement.genesis, &self.file.display())?.genesis;
         if let Some(text) = &self.account {
-            let genesis = self.pinned.check(&statement.genesis, &self.file.display())?.genesis;
             let wanted = self.wallet.account(text, &genesis).context("--account")?;
             ensure!(
                 statement.account == wanted,
@@ -252,10 +252,13 @@ impl VerifyStatement {
         ] {
             let Some(time_us) = time_us else { continue };
             ensure!(
-                boundary.is_last_before(time_us),
+                boundary.is_last_before(time_us, &genesis),
                 "the statement does not match {flag}: it {verb} at {}, and does not prove that \
                  this is the last cut before {}. Ask for a statement with the same {flag}",
-                time_text(boundary.head.cut(boundary.epoch).map_or(0, Cut::time_us)),
+                match boundary.head.cut(boundary.epoch).filter(|cut| cut.epoch() > 0) {
+                    Some(cut) => time_text(cut.time_us()),
+                    None => beginning(&genesis).to_owned(),
+                },
                 time_text(time_us)
             );
         }
@@ -264,6 +267,11 @@ impl VerifyStatement {
         }
         Ok(())
     }
+}
+
+/// Names a network's epoch 0, which has no time.
+fn beginning(genesis: &Genesis) -> &'static str {
+    if genesis.predecessor.is_some() { "the network's restart" } else { "the genesis" }
 }
 
 /// Verifies a statement against the trusted genesis hash in `pinned`, and formats what it proves as
@@ -377,7 +385,7 @@ fn report(
         return Ok(format!("{HEADER}\n{}", Vec::from_iter(rows).join("\n")));
     }
     let balance = |end: &Value| {
-        let time = end.get("time").and_then(Value::as_str).unwrap_or("the genesis");
+        let time = end.get("time").and_then(Value::as_str).unwrap_or(beginning(&known.genesis));
         format!("{} at {time} (epoch {})", text(end, "balance"), text(end, "epoch"))
     };
     const COLUMNS: [&str; 7] = ["date", "epoch", "kind", "change", "balance", "counterparty", "id"];

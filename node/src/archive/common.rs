@@ -207,6 +207,21 @@ impl Dates {
             folder.require(span).map(|()| span)
         };
         let span = find().map_err(|error| explain(folder, error))?;
+        // A date that no cut precedes may lie before a restart.
+        for (flag, time_us, before) in [
+            ("--from", self.from.map(|from| from.begins_us), span.first.saturating_sub(1)),
+            ("--to", self.to.map(|to| to.ends_us), span.last),
+        ] {
+            let Some(time_us) = time_us else { continue };
+            let cut = folder.cut(before).map_err(|error| explain(folder, error))?;
+            ensure!(
+                cut.is_before(time_us, folder.genesis()),
+                "{flag} is not after the network's restart, which shard {shard} completed at {}. \
+                 Leave out --from to begin at the restart, and use the old network's archive for \
+                 the time before",
+                time_of(folder, 1)
+            );
+        }
         let end = || time_of(folder, extent.last);
         ensure!(
             span.first <= extent.last,

@@ -8,8 +8,8 @@ use smt_genesis::restart::Remains;
 use smt_restart::{Choices, Evidence};
 use std::path::Path;
 
-/// Adds to `remains` the payments that the archive in `dir` has beyond each shard's base state. Fails if
-/// the archive is empty, damaged or of another network.
+/// Adds to `remains` the payments that the archive in `dir` has beyond each shard's base state.
+/// Fails if the archive is empty, damaged or of another network.
 pub(crate) fn add_lost_payments(
     dir: &Path,
     remains: &mut Remains,

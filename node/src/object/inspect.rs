@@ -259,7 +259,16 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
             Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => {
                 outage.begin(&failure.message)
             }
-            Err(failure) => return Err(failure),
+            Err(failure) => {
+                // Without `--since`, the user has asked for the operations that the node has.
+                let first = failure.fields.get("first_ordinal").and_then(Value::as_str);
+                let first = first.and_then(|text| text.parse::<u64>().ok()).filter(|first| {
+                    flags.since.is_none() && query.from.is_some_and(|from| from.0 < *first)
+                });
+                let Some(first) = first else { return Err(failure) };
+                say(&format!("note: this node has no operations from before ordinal {first}"));
+                query.from = Some(Decimal(first));
+            }
         }
         std::thread::sleep(POLL_INTERVAL);
     }

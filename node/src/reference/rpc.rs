@@ -44,6 +44,10 @@ use std::collections::BTreeMap;
 /// The text for each placeholder, by name.
 type Placeholders = BTreeMap<&'static str, String>;
 
+/// The cursor in examples. It follows epoch 5 of a network with one shard.
+const EXAMPLE_CURSOR: &str = "00000000000000000005ffffffffffffffffff0000000000000000006f1c9be27d4a08\
+                              35c2e190b7a45d3f68";
+
 const TEMPLATES: [(&str, &str); 5] = [
     ("rpc.md", include_str!("rpc/rpc.md")),
     ("rpc-methods.md", include_str!("rpc/rpc-methods.md")),
@@ -338,6 +342,7 @@ fn call_example(method: &MethodRow) -> Value {
                 "limit": 10
             })
         }
+        "smt_getEpochs" => json!({ "cursor": EXAMPLE_CURSOR, "timeout_ms": TIMEOUT_MS_DEFAULT }),
         _ => realistic("", (method.params.example)()),
     }
 }
@@ -477,6 +482,8 @@ fn realistic(key: &str, value: Value) -> Value {
         ("trust", Value::String(_)) => smt_genesis::Trust::Everybody.as_str().into(),
         ("reason", Value::String(_)) => ErrorKind::InsufficientFunds.word().into(),
         ("subscription", Value::String(_)) => "1".into(),
+        ("time", Value::String(text)) if text == "text" => "2027-01-04T09:30:00.000000Z".into(),
+        ("cursor" | "next", Value::String(text)) if text == "text" => EXAMPLE_CURSOR.into(),
         (_, value) => value,
     }
 }

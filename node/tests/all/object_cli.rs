@@ -151,9 +151,11 @@ fn foreign_texts_are_escaped_and_secrets_are_not_repeated() {
     }
     let escaped = r"\u001b[2J\r\u009b\u202e\npaid";
     assert_eq!(user.json(&user.1, &["call", &sampler, "refuse", hostile])["kind"], escaped);
+    let mut query = serde_json::json!({});
     let row = smt_harness::eventually("a cut has the refusal", crate::support::net::LONG, || {
-        let from_start = serde_json::json!(["root", "1"]);
-        let page = local.net.endpoints[0].client.call_value("smt_getEpochs", from_start).unwrap();
+        let client = &local.net.endpoints[0].client;
+        let page = client.call_value("smt_getEpochs", query.clone()).unwrap();
+        query["cursor"] = page["next"][0].clone();
         page["operations"]
             .as_array()
             .unwrap()

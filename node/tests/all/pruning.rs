@@ -3,10 +3,12 @@
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
 use crate::support::net::{Endpoint, LONG, LONG_MS, Rng, eventually, seed, smt, text, turn};
+use serde_json::json;
 use smt_api::client::ClientError;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetAccountHistory, GetProof};
 use smt_api::schema::{AccountHistory, ByAddress, WaitFor};
+use smt_types::address::Hrp;
 use smt_types::message::NodeId;
 use smt_types::{Digest, PaymentId, ShardAddress};
 use std::process::{Command, Output};
@@ -97,15 +99,21 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
     assert!(gone(at.transaction(PaymentId(Digest([7; 32])))) >= kept);
     assert!(gone(follow(&page.entries[1].cursor)) >= kept);
     assert!(gone(history(page.next)) >= kept);
-    let future = format!("{}{:016x}{}", &page.entries[1].cursor[..64], 1u64 << 40, "00".repeat(9));
-    assert!(follow(&future).unwrap_err().to_string().contains("has not come"));
-    // A client that follows a quiet account gets a cursor that is still kept.
-    assert!(follow(&follow("").unwrap().next.unwrap()).unwrap().entries.is_empty());
+    let cursor = &page.entries[1].cursor;
+    let future = format!("{}{:016x}{}", &cursor[..4], 1u64 << 40, &cursor[20..]);
+    assert_eq!(follow(&future).unwrap_err().kind(), Some(ErrorKind::Undone));
+    // A part of a history never passes for the whole.
+    assert!(gone(follow("")) >= kept);
     let page = history(None).unwrap();
-    assert!(
-        page.entries.is_empty() && page.next.is_none() && page.first_epoch.unwrap().0 >= kept,
-        "{page:?}"
+    assert!(page.entries.is_empty() && page.first_epoch.unwrap().0 >= kept, "{page:?}");
+    assert!(gone(history(page.next)) >= kept);
+    let unused = json!({ "address": smt_types::Address([7; 32]).to_bech32(Hrp::Dev), "after": "" });
+    assert_eq!(
+        at.client.call_value("smt_getAccountHistory", unused).unwrap()["entries"],
+        json!([])
     );
+    // A client that follows a quiet account gets a cursor that is still kept.
+    assert!(follow(&follow("oldest").unwrap().next.unwrap()).unwrap().entries.is_empty());
     let status =
         smt(&["status", "--state", home.state(nodes[0]).to_str().unwrap()]).output().unwrap();
     assert!(text(&status).contains("payments kept from "), "{}", text(&status));

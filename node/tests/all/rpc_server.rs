@@ -316,11 +316,12 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
     let (server, _backend) = start(RpcConfig { response_bytes_max: 64 << 20, ..patient() });
     for row in METHODS {
         let mut params = (row.params.example)();
-        // An example has every optional field, but this one excludes `after`.
-        params
-            .as_object_mut()
-            .filter(|fields| fields.contains_key("after"))
-            .map(|fields| fields.remove("before"));
+        // An example has every optional field, but some exclude each other.
+        for (kept, excluded) in [("after", "before"), ("epoch", "cursor")] {
+            if let Some(fields) = params.as_object_mut().filter(|it| it.contains_key(kept)) {
+                fields.remove(excluded);
+            }
+        }
         let reply = call(server.local_addr(), row.name, params);
         if row.permission == Permission::Admin {
             assert_eq!(kind(&reply), ErrorKind::Unauthorized, "{reply}");

@@ -312,9 +312,10 @@ def history(url, address, **first):
 def streamed(url, shard, last):
     """The rows of an indexer that reads a shard up to the epoch `last`."""
     rows, params = collections.defaultdict(list), {"shard": shard, "epoch": "1"}
-    while int(params["epoch"]) <= last:
+    # A cursor has its epoch after the two bytes of its generation.
+    while int(params.get("cursor", "0" * 20)[4:20], 16) <= last:
         page = until("a page of rows", lambda: launcher.call(url, "smt_getEpochs", params))
-        params |= {"epoch": page.pop("next_epoch"), "skip": page.pop("next_skip")}
+        params = {"cursor": page.pop("next")[0]}
         for table, found in page.items():
             rows[table] += found
     return rows

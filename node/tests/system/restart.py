@@ -559,6 +559,9 @@ def survivor(stack, _):
         "the archive has both payments",
         lambda: launcher.metrics(url)["smt_archive_last_epoch"] > paid[-1].epoch,
     )
+    with Connection([url], genesis=net.hash) as connection:
+        lost_cursor = connection.incoming(payee).next(60).cursor
+    [first_cursor] = launcher.call(url, "smt_getEpochs", {})["next"]
     net.ada.run(
         f"smt-node archive receipt archive {paid[1].id} --out 77.receipt --genesis-hash {net.hash}"
     )
@@ -579,8 +582,11 @@ def survivor(stack, _):
         "an archive's receipt brings its payment back, past a lost seq",
     )
     net.build(page.replace("--from ../exports", f"--from ../exports {net.ada.home}/archive"))
+    net.ada.env["SMT_ARCHIVE"] = "archive"
     net.start(page, 1)
+    del net.ada.env["SMT_ARCHIVE"]
     check(net.account(payee) == (777, 0), "the archive brings both payments back")
+    check_nothing_is_skipped(net, key, payee, lost_cursor, first_cursor)
 
     # Joe calls the restart off.
     net.joe.kill()
@@ -591,6 +597,44 @@ def survivor(stack, _):
         "the old replica runs",
         lambda: (launcher.call(url, "smt_nodeInfo") or {}).get("network", net.number) != net.number,
     )
+
+
+def check_nothing_is_skipped(net, key, payee, lost_cursor, first_cursor):
+    """After a restart, each list that would reach into the old network says so."""
+
+    def kind_of(read):
+        try:
+            return read()
+        except SmtError as error:
+            return error.kind
+
+    with Connection([net.url], genesis=net.hash) as connection:
+        paid = Wallet(connection, key).pay(payee, 5, wait="credited")
+        kinds = [
+            kind_of(lambda: connection.incoming(payee, lost_cursor).next(60)),
+            kind_of(lambda: connection.incoming(payee).next(60)),
+            kind_of(lambda: list(connection.history(payee))),
+            kind_of(lambda: connection.call("smt_getEpochs", {"cursor": first_cursor})),
+            kind_of(lambda: connection.call("smt_getEpochs", {})),
+        ]
+        check(kinds == ["undone", *["pruned"] * 4], f"old cursors and whole lists fail: {kinds}")
+        arrived = connection.incoming(payee, "oldest").next(60)
+        check(arrived.id == paid.id and arrived.cursor > lost_cursor, "a part can be accepted")
+    net.user.run("smt-node object logs registry --once")
+    [url] = net.ada.nodes().values()
+    until(
+        "the archive has it", lambda: launcher.metrics(url)["smt_archive_last_epoch"] > paid.epoch
+    )
+    pinned = f"--genesis-hash {net.hash}"
+    make = f"smt-node archive statement archive {payee} {pinned} --out statement"
+    verify = f"smt-node archive verify-statement statement {pinned}"
+    check("777 at the network's restart" in net.ada.run(make), "a statement names the restart")
+    for line in (f"{make}-2", verify, f"smt-node archive export payments archive {pinned}"):
+        refused = net.ada.attempt(f"{line} --from 2020-01-01")
+        check(
+            refused.returncode == 1 and "restart" in refused.stderr,
+            "a date before the restart is refused",
+        )
 
 
 def fraud(stack, _):

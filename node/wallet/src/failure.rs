@@ -64,11 +64,11 @@ impl IntoFailure for Error {
             return Failure::foreign(Exit::Failed, &kind, &self.message).with("refused", true);
         }
         let error = printable(self);
-        Failure::new(
-            if error.retryable { Exit::Unfinished } else { Exit::Failed },
-            &error.kind,
-            &error,
-        )
+        let exit = if error.retryable { Exit::Unfinished } else { Exit::Failed };
+        let mut failure = Failure::new(exit, &error.kind, &error);
+        let name = "first_ordinal";
+        failure.fields.extend(error.details.get(name).map(|it| (name.into(), it.as_str().into())));
+        failure
     }
 }
 

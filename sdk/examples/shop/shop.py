@@ -56,9 +56,18 @@ def take_order(books: sqlite3.Connection, wallet: Wallet, name: str, item: str) 
 
 def follow_payments(books: sqlite3.Connection, wallet: Wallet) -> None:
     (cursor,) = books.execute("SELECT cursor FROM shop").fetchone()
-    # The library has verified the receipt of each payment, and takes payee, amount and memo from
-    # it.
-    for payment in wallet.incoming(after=cursor):
+    stream = wallet.incoming(after=cursor)
+    while True:
+        try:
+            # The library has verified the payment's receipt, and takes payee, amount and memo from
+            # it.
+            payment = stream.next(timeout=60)
+        except SmtError as error:
+            if error.kind != "timeout":
+                raise
+            # Keep the cursor fresh while nobody pays, because nodes prune old epochs.
+            books.execute("UPDATE shop SET cursor = ?", (stream.cursor,))
+            continue
         if not pays_order(books, payment):
             refund(books, wallet, payment)
         books.execute("UPDATE shop SET cursor = ?", (payment.cursor,))
@@ -94,7 +103,7 @@ def refund(books: sqlite3.Connection, wallet: Wallet, payment: Payment) -> None:
             wallet.pay(payment.payer, amount, REFUND, "final", id=id)
             return
         except SmtError as error:
-            # Money from another shard is final a moment before it can be spent.
+            # An endpoint can lag behind the one that has listed the payment.
             if not error.retryable and error.kind != "insufficient_funds":
                 raise
             print(f"The refund of {payment.id} waits: {error}", file=sys.stderr)

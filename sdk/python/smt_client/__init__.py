@@ -9,7 +9,7 @@ from .blocking import Answer, Connection, Presence, PresenceSession, SharedObjec
 from .connection import AsyncConnection
 from .error import SmtError
 from .gas import Gas, Simulation
-from .history import HistoryEntry
+from .history import Change, HistoryEntry
 from .key import Address, Key, Signer
 from .network import Network
 from .object import AsyncAnswer, AsyncSharedObject
@@ -31,6 +31,7 @@ __all__ = [
     "AsyncSharedObject",
     "AsyncStream",
     "AsyncWallet",
+    "Change",
     "Connection",
     "Emitted",
     "Event",

@@ -18,7 +18,7 @@ from .endpoints import Deadline
 from .error import SmtError, invalid
 from .form import Form
 from .gas import Simulation
-from .history import HistoryEntry
+from .history import Change, HistoryEntry
 from .key import Address, Signer
 from .object import AsyncAnswer, AsyncSharedObject, StandIn
 from .operation import Event, Operation
@@ -55,6 +55,11 @@ class Stream(Generic[_T]):
 
     def __init__(self, twin: AsyncStream[_T]) -> None:
         self._twin = twin
+
+    @property
+    def cursor(self) -> str | None:
+        """The cursor from which to resume `incoming` or `changes`. See `AsyncStream.cursor`."""
+        return self._twin.cursor
 
     def __enter__(self) -> Self:
         return self
@@ -134,6 +139,7 @@ class Connection:
     network = _blocking(AsyncConnection.network)
     new_id = _blocking(AsyncConnection.new_id)
     verify_receipt = _blocking(AsyncConnection.verify_receipt)
+    newest_cursor = _blocking(AsyncConnection.newest_cursor)
     publish = _blocking(AsyncConnection.publish)
     create = _blocking(AsyncConnection.create)
     create_with = _blocking(AsyncConnection.create_with)
@@ -156,6 +162,12 @@ class Connection:
         A payment can appear twice, so count each id once. See `AsyncConnection.incoming`.
         """
         return Stream(self._twin.incoming(address, after, failed))
+
+    def changes(
+        self, address: Address, after: str | None = None, failed: Failed | None = None
+    ) -> Stream[Change]:
+        """Streams all verified changes of an account's balance. See `AsyncConnection.changes`."""
+        return Stream(self._twin.changes(address, after, failed))
 
 
 class Wallet:

@@ -18,7 +18,7 @@ from .calls import OUTCOME_SECONDS, Calls
 from .clock import Clock
 from .endpoints import Endpoints, Deadline
 from .gas import Gas, read_gas
-from .history import HistoryEntry
+from .history import Change, HistoryEntry
 from .key import Address, Signer, split_address
 from .network import Network
 from .payment import Payment
@@ -133,33 +133,47 @@ class AsyncConnection:
     ) -> AsyncStream[HistoryEntry]:
         """Streams an account's payments, newest first, as the endpoint lists them, unverified.
 
-        Pages are fetched as you read, and `timeout` applies to each page.
+        Pages are fetched as you read, and `timeout` applies to each page. The stream ends with
+        `pruned` if the nodes cannot go back to the network's founding.
         """
         # This raises `bad_address` now, instead of at the first read.
         split_address(address)
         return AsyncStream(self._endpoints, history.history(self._endpoints, address, timeout))
 
-    def incoming(
+    def changes(
         self, address: Address, after: str | None = None, failed: Failed | None = None
-    ) -> AsyncStream[Payment]:
-        """Streams the payments to an account, oldest first, and then waits for new ones.
+    ) -> AsyncStream[Change]:
+        """Streams all changes of an account's balance, oldest first, and then waits for new ones.
 
-        Each payment's receipt is verified, so an endpoint can withhold a payment but cannot invent
-        one. The stream omits cancellations, money that objects return in replies, and fees that the
-        account has collected. While no endpoint answers, the stream waits.
+        Each receipt is verified, so an endpoint can withhold or repeat a change, but cannot invent
+        one. While no endpoint answers, the stream waits.
 
-        To continue after a restart, pass the `cursor` of the last payment as `after`. A payment can
-        appear twice, so count each id once.
+        It begins after the cursor `after`, or with None at the network's founding. With "oldest" it
+        accepts the part that the endpoint has. Store a change's `cursor` once you have handled it,
+        and the stream's own `cursor` while the account is idle. Count each id once.
 
-        The callback `failed` receives the errors that do not end the stream.
+        The callback `failed` receives the errors that do not end the stream. They include `pruned`
+        if the nodes lack what comes next, and `undone` if the cursor is not in the history.
         """
         # This raises `bad_address` now, instead of at the first read.
         split_address(address)
-        return AsyncStream(
-            self._endpoints,
-            history.incoming(self._endpoints, address, history.check_cursor(after)),
-            failed,
-        )
+        position = history.start_at(after)
+        source = history.changes(self._endpoints, address, position)
+        return AsyncStream(self._endpoints, source, failed, position=position)
+
+    def incoming(
+        self, address: Address, after: str | None = None, failed: Failed | None = None
+    ) -> AsyncStream[Payment]:
+        """Streams only the payments that keys and objects make to an account. See `changes`."""
+        split_address(address)
+        position = history.start_at(after)
+        source = history.incoming(self._endpoints, address, position)
+        return AsyncStream(self._endpoints, source, failed, position=position)
+
+    async def newest_cursor(self, address: Address, *, timeout: float | None = None) -> str:
+        """Returns the cursor from which a stream delivers only what happens from now on."""
+        split_address(address)
+        return await history.newest_cursor(self._endpoints, address, timeout)
 
     async def publish(self, module: bytes, signer: Signer, *, timeout: float | None = None) -> str:
         """Publishes a WebAssembly module as a program in the endpoint's shard.

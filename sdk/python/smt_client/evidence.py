@@ -42,24 +42,17 @@ async def receipt(endpoints: Endpoints, network: Network, id: str) -> Payment:
     return payment
 
 
-async def object_payment(
-    endpoints: Endpoints, network: Network, id: str, payee: Address
+async def credit(
+    endpoints: Endpoints, network: Network, id: str, account: Address, cursor: str
 ) -> Payment:
-    """Fetches and verifies the history receipt of a payment that an object has made to `payee`.
-
-    The receipt exists once the payment has arrived in the payee's shard. Replies and collected fees
-    are credits too, but are rejected here.
-    """
-    encoded = (await endpoints.ask("smt_getHistoryReceipt", id=id, address=payee)).hex("receipt")
+    """Fetches and verifies the history receipt of the entry at `cursor` in an account's history."""
+    reply = await endpoints.ask("smt_getHistoryReceipt", id=id, address=account, cursor=cursor)
     with from_endpoint():
-        # The last argument requires that the receipt comes from the payee's shard.
-        payment = history_receipt.verify(network, encoded, address_bytes(payee, network.prefix))
-        need(payment.id == id, "it is for another payment")
-        # A credit of collected fees has the same account as payer and payee.
-        need(
-            payment.answer is None and payment.refusal is None and payment.payer != payee,
-            "it is of a reply or of fees",
+        # The last argument requires that the receipt comes from the account's shard.
+        payment = history_receipt.verify(
+            network, reply.hex("receipt"), address_bytes(account, network.prefix)
         )
+        need(payment.id == id and not payment.signed, "it is for another payment")
     return payment
 
 

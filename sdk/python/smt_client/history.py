@@ -1,8 +1,8 @@
-"""The generators behind the methods `history` and `incoming` of connections and wallets.
+"""The generators behind the methods `history`, `changes` and `incoming` of a connection.
 
-Both page through an account's payments with `smt_getAccountHistory`. `history` yields all entries
-of that list, unverified. `incoming` yields only payments to the account, and verifies the receipt
-of each.
+All page through an account's payments with `smt_getAccountHistory`. `history` yields the entries of
+that list unverified. The other two verify a receipt for each. All receipts come from the account's
+own shard, so no other shard can hold a stream up.
 
 A *cursor* is a hex string that marks a position in the list. Later entries have greater cursors.
 
@@ -12,10 +12,13 @@ after a failure and may move to the next endpoint, so a new `Retry` resets the b
 """
 
 import asyncio
+import contextlib
 import dataclasses
 import re
 from collections.abc import AsyncGenerator
 from dataclasses import dataclass
+from datetime import datetime
+from typing import Literal, TypeAlias
 
 from . import evidence
 from .endpoints import Endpoints, Retry, Deadline, is_closed
@@ -24,16 +27,38 @@ from .key import Address, address_bytes, address_text, is_object, split_address
 from .network import Network
 from .payment import Payment, Refusal
 from .reply import Reply
+from .stream import Position
 
 POLL_SECONDS = 0.5
 PAGE_ENTRIES_MAX = 100
-#: `incoming` reports a non-retryable error only after this many such errors without progress, and
+#: A stream reports a non-retryable error only after this many such errors without progress, and
 #: after at least as many as there are endpoints, so that the other endpoints are tried first.
 FAILURES_MIN = 3
-#: A payment made by an object gets its receipt an epoch or two after it is listed. If the receipt
-#: is still missing after this many polls, we treat the endpoint as faulty.
+#: A credit gets its receipt an epoch or two after it is listed. If the receipt is still missing
+#: after this many polls, we treat the endpoint as faulty.
 UNCERTIFIED_POLLS_MAX = 20
 _CURSOR = re.compile("[0-9a-f]{0,256}")
+#: The word that begins a stream with the oldest entry that the endpoint has.
+_OLDEST = "oldest"
+
+ChangeKind: TypeAlias = Literal["received", "paid", "returned", "collected"]
+
+
+@dataclass(frozen=True)
+class Change:
+    """A verified change of an account's balance."""
+
+    #: `paid` includes cancellations and revocations. `returned` is money that an object has sent
+    #: back, or has left when it was destroyed. `collected` is the fees of an epoch.
+    kind: ChangeKind
+    #: If the account has paid, this is negative and includes the fee.
+    amount: int
+    #: The payment, the reply or the fees, with the receipt.
+    payment: Payment
+    #: The time of the cut that has made the change, according to the endpoint.
+    time: datetime
+    #: Pass it as `after` to resume the stream after this change.
+    cursor: str
 
 
 @dataclass(frozen=True)
@@ -52,6 +77,8 @@ class HistoryEntry:
     #: How far the payment has got, such as `final` or `credited`.
     stage: str
     epoch: int | None
+    #: The time of that epoch's cut.
+    time: datetime
     #: Whether the entry is not a payment, but the fees that this account has collected in an epoch.
     collected: bool
     #: Whether the entry is an object's reply that returns money to the payer.
@@ -93,20 +120,38 @@ async def history(
         page_params = {"before": following}
 
 
-def check_cursor(after: str | None) -> str:
-    """Validates a cursor from the user.
+def start_at(after: str | None) -> Position:
+    """Validates the `after` of a user, and returns the position at which a stream begins."""
+    if after not in (None, _OLDEST) and not (isinstance(after, str) and _CURSOR.fullmatch(after)):
+        raise invalid('`after` is a cursor, "oldest", or None to begin at the founding')
+    return Position(None if after == _OLDEST else after or None, accepts_part=after == _OLDEST)
 
-    None becomes the empty cursor, which precedes all others.
-    """
-    if after is not None and not (isinstance(after, str) and _CURSOR.fullmatch(after)):
-        raise invalid("`after` is the `cursor` of a payment, or None to begin with the oldest")
-    return after or ""
+
+async def newest_cursor(endpoints: Endpoints, address: Address, timeout: float | None) -> str:
+    """Returns the cursor after an account's newest entry."""
+    async with endpoints.within(Deadline(timeout)) as deadline:
+        return await endpoints.insist(
+            lambda reply: _cursor(reply, "next"),
+            deadline,
+            "smt_getAccountHistory",
+            address=address,
+            after="now",
+        )
 
 
 async def incoming(
-    endpoints: Endpoints, address: Address, after: str
+    endpoints: Endpoints, address: Address, position: Position
 ) -> AsyncGenerator[Payment | SmtError, None]:
-    """Yields the verified payments to an account after the cursor `after`, and polls for more.
+    """Like `changes`, but yields only the payments that the account receives."""
+    async with contextlib.aclosing(changes(endpoints, address, position, "received")) as found:
+        async for item in found:
+            yield item if isinstance(item, SmtError) else item.payment
+
+
+async def changes(
+    endpoints: Endpoints, address: Address, position: Position, only: ChangeKind | None = None
+) -> AsyncGenerator[Change | SmtError, None]:
+    """Yields the verified changes of an account after `position`, and polls for more.
 
     After an error it resumes from the last entry that it has handled. A persistent error is yielded
     instead of raised, so the generator continues afterwards.
@@ -114,41 +159,38 @@ async def incoming(
     network = await _network(endpoints)
     # Check the address's prefix, and normalise its text for the comparison with payees.
     address = address_text(address_bytes(address, network.prefix), network.prefix)
-    delivered, retry, failures = after, Retry(endpoints), 0
+    delivered, retry, failures = position.cursor, Retry(endpoints), 0
     while True:
         try:
+            after = position.cursor or (_OLDEST if position.accepts_part else "")
             reply = await endpoints.ask("smt_getAccountHistory", address=address, after=after)
             entries, following = _entries(reply), _cursor(reply, "next")
-            cursors = [after, *(entry.cursor for entry in entries)]
+            cursors = [position.cursor or "", *(entry.cursor for entry in entries)]
             _check_ascending(cursors)
             if following < cursors[-1]:
                 raise bad_reply("the history goes backwards")
-            for entry in filter(_is_payment_in, entries):
-                payment = await _proven(endpoints, network, entry, address)
-                if payment.payee != address:
-                    raise bad_reply("the payment is for another account")
-                if payment.state == "paid":
-                    yield dataclasses.replace(payment, cursor=entry.cursor)
-                after = delivered = entry.cursor
-                retry, failures = Retry(endpoints), 0
-            after, retry, failures = following, Retry(endpoints), 0
+            for entry in entries:
+                if only in (None, _kind(entry, address)):
+                    yield await _verified(endpoints, network, entry, address)
+                    position.cursor = delivered = entry.cursor
+                    retry, failures = Retry(endpoints), 0
+            position.cursor, retry, failures = following or None, Retry(endpoints), 0
             await asyncio.sleep(0 if entries else POLL_SECONDS)
         except SmtError as error:
             # Only the application's closing of the connection ends the stream.
             if is_closed(error):
                 raise
-            # A node refuses a cursor that lies in the future. An earlier endpoint may have named it
-            # to hide payments, so go back to the last payment that was delivered.
-            if error.kind == "invalid_params" and after != delivered:
-                after = delivered
-                await asyncio.sleep(POLL_SECONDS)
-                continue
-            # `unknown_transaction` does not count, because a retry can resolve it: either the
-            # payer's shard does not know the payment yet, or this endpoint has made it up.
+            # `unknown_transaction` does not count, because the endpoint may have made the payment
+            # up, and another one will not list it.
             failures += not error.retryable and error.kind != "unknown_transaction"
             if failures >= max(FAILURES_MIN, len(endpoints.urls)):
                 failures = 0
-                yield _explained(error)
+                if error.kind in ("undone", "invalid_params") and position.cursor != delivered:
+                    # An earlier endpoint may have named a false cursor to hide payments. Going back
+                    # to the last delivery is safe, because the user has booked nothing since.
+                    position.cursor = delivered
+                else:
+                    yield _explained(error)
             await retry.back_off(error)
 
 
@@ -162,35 +204,60 @@ def _explained(error: SmtError) -> SmtError:
     """Adds advice for the user to a `pruned` error, and returns other errors unchanged."""
     if error.kind != "pruned":
         return error
-    advice = (
-        "Use a node with a longer history, or start again without `after` and skip the ids that "
-        "you know"
+    advice = 'Use a node with an archive, or pass "oldest" as `after` to accept a part'
+    return SmtError("pruned", f"{error.message}. {advice}", details=error.details, from_node=True)
+
+
+def _kind(entry: HistoryEntry, account: Address) -> ChangeKind:
+    """Returns the kind of change that an entry claims to be."""
+    if entry.direction == "out":
+        return "paid"
+    return _kind_of_arrival(account, entry.counterparty, entry.returned)
+
+
+def _kind_of_arrival(account: Address, payer: Address, is_reply: bool) -> ChangeKind:
+    """Classifies money that `account` gets from `payer`. Fees are a credit from a key to itself."""
+    if is_reply:
+        return "returned"
+    return "collected" if payer == account and not _is_object(payer) else "received"
+
+
+def _is_object(address: Address) -> bool:
+    return is_object(split_address(address)[1])
+
+
+async def _verified(
+    endpoints: Endpoints, network: Network, entry: HistoryEntry, account: Address
+) -> Change:
+    """Fetches and verifies an entry's receipt. Only the cursor and the time come from the entry."""
+    kind = _kind(entry, account)
+    payer = account if kind == "paid" else entry.counterparty
+    shards = {network.shard_of(split_address(address)[1]) for address in (payer, account)}
+    if len(shards) == 1 and not _is_object(payer) and kind != "collected":
+        payment = await evidence.receipt(endpoints, network, entry.id)
+    else:
+        payment = await _credit(endpoints, network, entry, account)
+    is_reply = payment.answer is not None or payment.refusal is not None
+    has_arrived = (
+        payment.payee == account
+        and payment.amount > 0
+        and kind == _kind_of_arrival(account, payer, is_reply)
     )
-    return SmtError(
-        "pruned",
-        f"the endpoints have deleted payments that come next. {advice}",
-        details=error.details,
-        from_node=True,
-    )
+    if payment.payer != payer or not (kind == "paid" or has_arrived):
+        raise bad_reply("the receipt does not match its entry")
+    fee = 0 if is_reply else network.fee
+    amount = -payment.amount - fee if kind == "paid" else payment.amount
+    payment = dataclasses.replace(payment, cursor=entry.cursor, time=entry.time)
+    return Change(kind, amount, payment, entry.time, entry.cursor)
 
 
-def _is_payment_in(entry: HistoryEntry) -> bool:
-    return entry.direction == "in" and not entry.collected and not entry.returned
-
-
-async def _proven(
-    endpoints: Endpoints, network: Network, entry: HistoryEntry, payee: Address
+async def _credit(
+    endpoints: Endpoints, network: Network, entry: HistoryEntry, account: Address
 ) -> Payment:
-    """Fetches and verifies the receipt of a listed payment, and returns the proven payment.
-
-    A payment from a key has an ordinary receipt. A payment from an object has a history receipt,
-    for which we may have to poll.
-    """
-    if not is_object(split_address(entry.counterparty)[1]):
-        return await evidence.receipt(endpoints, network, entry.id)
+    """Polls for the history receipt of an entry, and returns the credit that it proves."""
     for _ in range(UNCERTIFIED_POLLS_MAX):
         try:
-            return await evidence.object_payment(endpoints, network, entry.id, payee)
+            return await evidence.credit(endpoints, network, entry.id, account, entry.cursor)
         except SmtError as error:
             if error.kind != "not_yet":
                 raise
@@ -219,6 +286,7 @@ def _entry(entry: Reply) -> HistoryEntry:
         seq=entry.number("seq"),
         stage=entry.text("stage"),
         epoch=entry.number("epoch") if entry.has("epoch") else None,
+        time=_time(entry),
         collected=entry.flag("collected"),
         returned=entry.flag("returned"),
         cursor=_cursor(entry, "cursor"),
@@ -226,6 +294,13 @@ def _entry(entry: Reply) -> HistoryEntry:
         if entry.has("refusal")
         else None,
     )
+
+
+def _time(entry: Reply) -> datetime:
+    with contextlib.suppress(ValueError):
+        if (time := datetime.fromisoformat(entry.text("time"))).tzinfo:
+            return time
+    raise bad_reply("an entry has no time")
 
 
 def _cursor(reply: Reply, name: str) -> str:

@@ -10,6 +10,7 @@ A payment to an object can call a method, which is encoded in its memo. The obje
 import functools
 import struct
 from dataclasses import dataclass, field
+from datetime import datetime
 from typing import Literal
 from uuid import UUID
 
@@ -75,6 +76,8 @@ class Payment:
     replayed: bool = False
     #: Set by the stream `incoming`. Pass it as `after` to resume the stream after this payment.
     cursor: str | None = None
+    #: Set together with `cursor`: the time of the cut that has changed the account's balance.
+    time: datetime | None = None
     #: An object's answer, in CBOR. `Wallet.pay` sets it once the object has accepted the payment.
     #: It is also set if this value represents the reply itself.
     answer: bytes | None = None

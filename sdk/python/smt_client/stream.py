@@ -11,6 +11,7 @@ import asyncio
 import contextlib
 import weakref
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
+from dataclasses import dataclass
 from typing import Any, Generic, Self, TypeAlias, TypeVar
 
 from .endpoints import Endpoints, Deadline
@@ -20,6 +21,15 @@ _T = TypeVar("_T")
 #: A callback for the errors that do not end a stream.
 Failed: TypeAlias = Callable[[SmtError], object]
 _FOREVER = float("inf")
+
+
+@dataclass
+class Position:
+    """How far a stream has got in an account's history. Its generator moves `cursor`."""
+
+    cursor: str | None = None
+    #: Whether a stream without a cursor may begin later than the network's founding.
+    accepts_part: bool = False
 
 
 class AsyncStream(Generic[_T]):
@@ -38,9 +48,11 @@ class AsyncStream(Generic[_T]):
         source: AsyncGenerator[_T | SmtError, None],
         failed: Failed | None = None,
         start: Callable[[], Awaitable[object]] | None = None,
+        position: Position | None = None,
     ) -> None:
         """Wraps the generator `source`. `start` fixes the starting point: see `__await__`."""
         self._endpoints, self._source, self._failed, self._start = endpoints, source, failed, start
+        self._position = position or Position()
         self._loop: asyncio.AbstractEventLoop | None = None
         #: The task that is fetching the next item, if any, in a list that the finalizer shares. The
         #: task must not refer to the stream, or a dropped stream would never be finalized.
@@ -48,6 +60,15 @@ class AsyncStream(Generic[_T]):
         #: Once the stream has ended, the exception that each further read raises.
         self._ended: BaseException | None = None
         weakref.finalize(self, _cancel, self._pending).atexit = False
+
+    @property
+    def cursor(self) -> str | None:
+        """The cursor from which to resume `incoming` or `changes`.
+
+        It advances while the account is idle, and passes an item only once you ask for the next.
+        It is None before the stream has a position, and for all other streams.
+        """
+        return self._position.cursor
 
     def __await__(self) -> Generator[Any, None, Self]:
         """Fixes the starting point of a stream that begins "now", and returns the stream.

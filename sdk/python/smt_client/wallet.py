@@ -41,7 +41,7 @@ from .payment import REVOKE_MEMO, Payment, Payout, Record, Terms, memo_bytes_max
 from .reply import Reply
 from .request import new_id, parse_id
 from .sender import ROUND_MAX, Request, Sender
-from .stream import AsyncStream, Failed
+from .stream import AsyncStream, Failed, Position
 
 _T = TypeVar("_T")
 #: The maximum number of one call's payments that wait concurrently for a reply.
@@ -271,9 +271,12 @@ class AsyncWallet:
         self, after: str | None = None, failed: Failed | None = None
     ) -> AsyncStream[Payment]:
         """Streams the verified payments to this account. See `AsyncConnection.incoming`."""
-        cursor = history.check_cursor(after)
+        position = history.start_at(after)
         return self._stream(
-            lambda address: history.incoming(self._endpoints, address, cursor), float("inf"), failed
+            lambda address: history.incoming(self._endpoints, address, position),
+            float("inf"),
+            failed,
+            position,
         )
 
     def _stream(
@@ -281,6 +284,7 @@ class AsyncWallet:
         source: Callable[[Address], AsyncGenerator[_T | SmtError, None]],
         timeout: float | None,
         failed: Failed | None,
+        position: Position | None = None,
     ) -> AsyncStream[_T]:
         """Returns a stream of the items of `source(address)` for this account.
 
@@ -292,7 +296,7 @@ class AsyncWallet:
                 async for item in found:
                     yield item
 
-        return AsyncStream(self._endpoints, items(), failed)
+        return AsyncStream(self._endpoints, items(), failed, position=position)
 
     async def _buy(
         self,

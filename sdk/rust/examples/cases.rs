@@ -13,8 +13,8 @@ use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
 use smt_client::blocking::{Connection, Iter, PresenceSession, Wallet, rows};
 use smt_client::{
-    Address, ByteArray, Bytes, Event, Gas, Key, Operation, Payment, Payout, RequestId, Result,
-    Signer, Signing, Stage,
+    Address, ByteArray, Bytes, Change, Event, Gas, Key, Operation, Payment, Payout, RequestId,
+    Result, Signer, Signing, Stage,
 };
 use std::time::{Duration, Instant};
 use std::{fs, io, thread};
@@ -63,6 +63,7 @@ struct Runner {
     operations: Option<Iter<Operation>>,
     events: Option<Iter<Event<i32>>>,
     incoming: Option<Iter<Payment>>,
+    changes: Option<Iter<Change>>,
 }
 
 /// What `connect` makes.
@@ -132,6 +133,28 @@ impl Runner {
                     Some(self.connection().incoming(step.text(1).parse()?, step.0[2].as_str()))
             }
             "received" => return next(&mut self.incoming).map(payment),
+            "changes" => {
+                self.changes =
+                    Some(self.connection().changes(step.text(1).parse()?, step.0[2].as_str()))
+            }
+            "changed" => {
+                let Change { kind, amount, payment, time, cursor, .. } = next(&mut self.changes)?;
+                let is_recent = time.elapsed().unwrap_or_default() < Duration::from_secs(3600);
+                return Ok(json!({
+                    "kind": format!("{kind:?}").to_lowercase(), "amount": amount as i64,
+                    "id": payment.id, "receipt": hex::encode(payment.receipt), "cursor": cursor,
+                    "is_recent": is_recent,
+                }));
+            }
+            "idle" => {
+                let changes = self.changes.as_mut().unwrap();
+                let waited = changes.next_within(Duration::from_secs(2)).unwrap();
+                assert!(waited.is_err_and(|error| error.is(&["timeout"])));
+                return Ok(json!(changes.cursor()));
+            }
+            "newest cursor" => {
+                return Ok(json!(self.connection().newest_cursor(step.text(1).parse()?)?));
+            }
             "watched" => return Ok(json!(next(&mut self.watched)?)),
             "operation" => return next(&mut self.operations).map(operation),
             "event" => {

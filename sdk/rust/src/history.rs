@@ -1,21 +1,22 @@
-//! Lets a client list an account's past payments, and follow the payments that the account
-//! receives.
+//! Lets a client list an account's past payments, and follow the changes of its balance.
 //!
 //! An *account's history* is an endpoint's list of the payments from and to that account, with an
 //! *entry* for each. The endpoint serves it in pages. A *cursor* is a hex string that marks a
 //! position in the list, and later entries have greater cursors.
 //!
-//! `Connection::history` returns the entries unverified. `Connection::incoming` polls for new
-//! entries, and verifies a receipt for each payment.
+//! `Connection::history` returns the entries unverified. `Connection::changes` and
+//! `Connection::incoming` poll for new entries, and verify a receipt for each. All receipts come
+//! from the account's own shard, so no other shard can hold a stream up.
 
 use crate::connection::{DEFAULT_TIMEOUT, Retry};
 use crate::error::{bad_reply, digest_field, field, hex_field, list, optional_field, unreadable};
-use crate::{Address, Connection, Digest, Error, Network, Payment, Refusal, Result, Watch};
+use crate::watch::SharedCursor;
+use crate::{Address, Connection, Digest, Error, Network, Payment, Refusal, Result, Watch, lock};
 use futures::{TryStreamExt as _, stream};
 use serde_json::{Value, json};
 use smt_types::PaymentId;
 use std::collections::VecDeque;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::time::{self, Instant};
 
 /// The maximum number of entries in a page.
@@ -27,9 +28,55 @@ const CURSOR_BYTES_MAX: usize = 256;
 /// The pause before polling again after an empty page.
 const POLL: Duration = Duration::from_millis(500);
 
-/// A stream ends once it has received the error `pruned` this many times per endpoint in a row.
-/// That error means that the node has deleted the requested data.
-const PRUNED_TRIES: usize = 3;
+/// The word that begins a stream with the oldest entry that the endpoint has.
+const OLDEST: &str = "oldest";
+
+/// The errors with which a node refuses a cursor.
+const REFUSALS: [&str; 3] = ["pruned", "undone", "invalid_params"];
+
+/// A stream ends after this many refusals in a row for each endpoint.
+const REFUSALS_MAX: usize = 3;
+
+/// A verified change of an account's balance.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Change {
+    /// Why the balance has changed.
+    pub kind: ChangeKind,
+    /// The change in base units. If the account has paid, it is negative and includes the fee.
+    pub amount: i128,
+    /// The payment, the reply or the fees, with the receipt.
+    pub payment: Payment,
+    /// The time of the cut that has made the change, according to the endpoint.
+    pub time: SystemTime,
+    /// The cursor at which to resume the stream after this change.
+    pub cursor: String,
+}
+
+/// Why a balance has changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ChangeKind {
+    /// A key or an object has paid the account.
+    Received,
+    /// The account has paid, or has cancelled or revoked a request id for the fee.
+    Paid,
+    /// An object has returned money, or has been destroyed and left its balance.
+    Returned,
+    /// The account has collected the fees of an epoch.
+    Collected,
+}
+
+impl ChangeKind {
+    /// Classifies money that `account` gets from `payer`. Fees are a credit from a key to itself.
+    fn of_arrival(account: Address, payer: Address, is_reply: bool) -> ChangeKind {
+        match is_reply {
+            true => ChangeKind::Returned,
+            false if payer == account && !payer.raw().is_object() => ChangeKind::Collected,
+            false => ChangeKind::Received,
+        }
+    }
+}
 
 /// An account's side of a payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +109,8 @@ pub struct HistoryEntry {
     pub stage: String,
     /// The epoch in which the account's shard included the entry.
     pub epoch: Option<u64>,
+    /// The time of that epoch's cut.
+    pub time: SystemTime,
     /// Whether the entry is a refund from an object.
     pub returned: bool,
     /// Why the object returns the money, if it has refused the payment.
@@ -85,7 +134,8 @@ impl Connection {
     }
 
     /// Streams an account's history as the endpoint reports it, newest first. Pages are fetched on
-    /// demand. The stream ends after an error.
+    /// demand. The stream ends after an error, which is `pruned` if the nodes cannot go back to the
+    /// network's founding.
     pub fn history(&self, address: Address) -> Watch<HistoryEntry> {
         let connection = self.clone();
         // The state is `None` at the end, `Some(None)` before the first page, and otherwise holds
@@ -101,29 +151,61 @@ impl Connection {
         Watch::new(pages.try_flatten())
     }
 
-    /// Streams the payments to an account, oldest first and without end. Each payment's receipt is
-    /// verified.
+    /// Streams all changes of an account's balance, oldest first and without end. Each has a
+    /// verified receipt, so an endpoint cannot invent a change, but it can hide or repeat one.
     ///
-    /// The stream begins after the payment whose [`cursor`](Payment::cursor) is `after`, or with
-    /// the oldest payment that the endpoint has. Store a payment's cursor once you have handled it,
-    /// and ignore ids that you have seen, because a payment can be delivered twice. The stream
-    /// includes payments from keys and from objects, but neither returned money nor collected fees.
-    /// An endpoint cannot invent a payment, but it can hide one.
+    /// The stream begins after the cursor `after`, or with `None` at the network's founding. With
+    /// `"oldest"` it accepts the part that the endpoint has. Store a change's cursor once you have
+    /// handled it, and [`Watch::cursor`] while the account is idle. Ignore ids that you have seen.
     ///
     /// # Errors
     /// The stream yields a retryable error for each half minute in which no endpoint serves it, and
-    /// then resumes where it was. Any other error ends the stream. The error is `pruned` if the
-    /// endpoints have deleted the next entries.
+    /// then resumes where it was. Any other error ends the stream: `pruned` if the nodes lack what
+    /// comes next, and `undone` if the cursor is not in the network's history.
+    pub fn changes(&self, address: Address, after: Option<&str>) -> Watch<Change> {
+        self.follow_history(address, after, None, |change| change)
+    }
+
+    /// Streams only the payments that keys and objects make to an account. Otherwise it works like
+    /// [`Connection::changes`].
     pub fn incoming(&self, address: Address, after: Option<&str>) -> Watch<Payment> {
-        let after = after.unwrap_or_default().to_owned();
-        let (connection, delivered) = (self.clone(), after.clone());
-        let inbox = Inbox { connection, address, after, delivered, page: Page::default() };
-        Watch::new(stream::unfold(Some(inbox), |inbox| async move {
-            let mut inbox = inbox?;
-            let item = inbox.connection.clone().while_open(inbox.next()).await;
+        self.follow_history(address, after, Some(ChangeKind::Received), |change| change.payment)
+    }
+
+    /// Returns the cursor after the account's newest entry, from which a stream delivers only what
+    /// happens from now on.
+    pub async fn newest_cursor(&self, address: Address) -> Result<String> {
+        let params = json!({ "address": address.to_string(), "after": "now" });
+        self.fetch("smt_getAccountHistory", &params, |reply| cursor(&reply, "next")).await
+    }
+
+    fn follow_history<T: Send + 'static>(
+        &self,
+        address: Address,
+        after: Option<&str>,
+        only: Option<ChangeKind>,
+        convert: fn(Change) -> T,
+    ) -> Watch<T> {
+        let accepts_part = after == Some(OLDEST);
+        let after = after.filter(|_| !accepts_part).unwrap_or_default().to_owned();
+        let handled = SharedCursor::new(Some(after.clone()).filter(|it| !it.is_empty()).into());
+        let follower = Follower {
+            connection: self.clone(),
+            address,
+            only,
+            accepts_part,
+            delivered: after.clone(),
+            after,
+            handled: handled.clone(),
+            page: Page::default(),
+        };
+        let items = stream::unfold(Some(follower), move |follower| async move {
+            let mut follower = follower?;
+            let item = follower.connection.clone().while_open(follower.next()).await;
             let continues = item.as_ref().err().is_none_or(|error| error.retryable);
-            Some((item, continues.then_some(inbox)))
-        }))
+            Some((item.map(convert), continues.then_some(follower)))
+        });
+        Watch::new(items).with_cursor(handled)
     }
 
     /// Fetches the page of entries before the cursor `before`, newest first, or the latest page if
@@ -189,6 +271,7 @@ impl HistoryEntry {
             memo: hex_field(entry, "memo")?,
             stage: field(entry, "stage")?,
             epoch: optional_field(entry, "epoch")?,
+            time: field::<humantime::Timestamp>(entry, "time")?.into(),
             returned: entry["returned"] == true,
             refusal: entry.get("refusal").map(read_refusal).transpose()?,
             collected: entry["collected"] == true,
@@ -196,11 +279,12 @@ impl HistoryEntry {
         })
     }
 
-    /// Returns whether somebody else has paid `account`. Its own cancellations and revocations are
-    /// listed as payments to itself.
-    fn is_payment_to(&self, account: Address) -> bool {
-        let is_payment = !self.collected && !self.returned && self.counterparty != account;
-        self.direction == Direction::In && is_payment
+    /// Returns the kind of change that the entry claims to be in the history of `account`.
+    fn kind(&self, account: Address) -> ChangeKind {
+        match self.direction {
+            Direction::Out => ChangeKind::Paid,
+            Direction::In => ChangeKind::of_arrival(account, self.counterparty, self.returned),
+        }
     }
 }
 
@@ -217,41 +301,49 @@ fn cursor(reply: &Value, name: &str) -> Result<String> {
     reply[name].as_str().filter(is_cursor).map(str::to_owned).ok_or_else(|| unreadable(name))
 }
 
-/// The state of [`Connection::incoming`].
-struct Inbox {
+/// The state of a stream that follows an account's history.
+struct Follower {
     connection: Connection,
     address: Address,
-    /// The cursor up to which all payments have been delivered, according to the endpoints.
+    /// The one kind of change to deliver, if the others are left out.
+    only: Option<ChangeKind>,
+    /// Whether the stream may begin later than the network's founding.
+    accepts_part: bool,
+    /// The cursor up to which all changes have been delivered, according to the endpoints. It is
+    /// empty at the beginning.
     after: String,
-    /// The cursor of the last payment that was delivered, or else the one that the user has passed.
+    /// The cursor of the last change that was delivered, or else the one that the user has passed.
     delivered: String,
+    /// The value of `after` when the user last waited for a change.
+    handled: SharedCursor,
     /// The unprocessed entries of the last page.
     page: Page,
 }
 
-impl Inbox {
-    /// Waits for the next incoming payment, and returns it verified. After an error, fails over to
-    /// another endpoint and retries. Gives up if errors persist for `DEFAULT_TIMEOUT`, or if the
-    /// endpoints keep answering `pruned`.
-    async fn next(&mut self) -> Result<Payment> {
+impl Follower {
+    /// Waits for the next change, and returns it verified. After an error, fails over to another
+    /// endpoint and retries. Gives up if errors persist for `DEFAULT_TIMEOUT`, or if the endpoints
+    /// keep refusing the cursor.
+    async fn next(&mut self) -> Result<Change> {
         if cursor(&json!({ "after": self.after }), "after").is_err() {
-            return Err(Error::new("invalid_value", "`after` must be the cursor of a payment"));
+            return Err(Error::new("invalid_value", "`after` must be a cursor, or \"oldest\""));
         }
         let network = self.connection.network().await?;
         // Fail if the address has another network's prefix.
         self.address.within(network.prefix())?;
-        let (mut retry, mut failing_since, mut pruned) = (Retry::default(), None, 0);
+        let (mut retry, mut failing_since, mut refusals) = (Retry::default(), None, 0);
         loop {
+            *lock(&self.handled) = Some(self.after.clone()).filter(|after| !after.is_empty());
             // `turn` counts the connection's failovers. Passing it below prevents a second failover
             // if another request has already left this endpoint.
             let turn = self.connection.turn();
             let error = match self.step(&network).await {
-                Ok(Some(payment)) => {
+                Ok(Some(change)) => {
                     self.delivered.clone_from(&self.after);
-                    return Ok(payment);
+                    return Ok(change);
                 }
                 Ok(None) if self.page.entries.is_empty() => {
-                    (retry, failing_since, pruned) = (Retry::default(), None, 0);
+                    (retry, failing_since, refusals) = (Retry::default(), None, 0);
                     continue;
                 }
                 Ok(None) => continue,
@@ -259,22 +351,18 @@ impl Inbox {
             };
             // Discard the page and fetch it again, because the endpoint may have forged its
             // entries.
-            let unproven = std::mem::take(&mut self.page).entries.pop_front();
-            // A node refuses a cursor that lies in the future. An earlier endpoint may have named
-            // it to hide payments, so go back to the last payment that was delivered.
-            if error.is(&["invalid_params"]) && self.after != self.delivered {
-                self.after.clone_from(&self.delivered);
-                time::sleep(POLL).await;
-                continue;
-            }
-            pruned = if error.is(&["pruned"]) { pruned + 1 } else { 0 };
-            if pruned >= PRUNED_TRIES * self.connection.endpoint_count() {
-                return Err(pruned_error(unproven));
+            self.page = Page::default();
+            refusals = if error.is(&REFUSALS) { refusals + 1 } else { 0 };
+            if refusals >= REFUSALS_MAX * self.connection.endpoint_count() {
+                if error.is(&["pruned"]) || self.after == self.delivered {
+                    return Err(with_advice(error));
+                }
+                // An earlier endpoint may have named a false cursor to hide payments. Going back to
+                // the last delivery is safe, because the user has booked nothing since.
+                (self.after, refusals) = (self.delivered.clone(), 0);
             }
             if failing_since.get_or_insert_with(Instant::now).elapsed() > DEFAULT_TIMEOUT {
-                // The error `invalid_params` means that no node has issued our cursor. Retrying
-                // cannot help, so this error ends the stream.
-                return Err(Error { retryable: !error.is(&["invalid_params"]), ..error });
+                return Err(Error { retryable: true, ..error });
             }
             self.connection.fail_over(turn);
             // Sleep, with exponential backoff.
@@ -282,31 +370,34 @@ impl Inbox {
         }
     }
 
-    /// Processes the next entry, or fetches a page if there is none. Returns the verified payment
-    /// if the entry is an incoming payment.
-    async fn step(&mut self, network: &Network) -> Result<Option<Payment>> {
+    /// Processes the next entry, or fetches a page if there is none. Returns the verified change if
+    /// the entry is wanted.
+    async fn step(&mut self, network: &Network) -> Result<Option<Change>> {
         let Some(entry) = self.page.entries.front() else {
-            self.after = self.page.next.take().unwrap_or_default().max(self.after.clone());
+            if let Some(next) = self.page.next.take() {
+                self.after = next.max(self.after.clone());
+                return Ok(None);
+            }
             self.page = self.fetch_newer_page().await?;
             if self.page.entries.is_empty() {
                 time::sleep(POLL).await;
             }
             return Ok(None);
         };
-        let payment = if entry.is_payment_to(self.address) {
-            Some(self.verify_entry(network, entry).await?)
-        } else {
-            None
+        let change = match self.only.is_none_or(|only| only == entry.kind(self.address)) {
+            true => Some(self.verify_entry(network, entry).await?),
+            false => None,
         };
         self.after = entry.cursor.clone();
         self.page.entries.pop_front();
-        Ok(payment)
+        Ok(change)
     }
 
     /// Makes one attempt to fetch the entries after `self.after`. The page must be in ascending
     /// order and have a `next` cursor, from which polling continues.
     async fn fetch_newer_page(&self) -> Result<Page> {
-        let params = json!({ "address": self.address.to_string(), "after": self.after });
+        let after = if self.after.is_empty() && self.accepts_part { OLDEST } else { &self.after };
+        let params = json!({ "address": self.address.to_string(), "after": after });
         let page = Page::read(&self.connection.call("smt_getAccountHistory", &params).await?)?;
         let ascends = [&self.after].into_iter().chain(page.cursors()).is_sorted_by(|a, b| a < b);
         if ascends && page.next.is_some() {
@@ -316,56 +407,50 @@ impl Inbox {
         }
     }
 
-    /// Fetches and verifies the receipt for `entry`, and checks that the payment is to this
-    /// account. The result has the entry's cursor, but all its other contents come from the
-    /// receipt.
-    async fn verify_entry(&self, network: &Network, entry: &HistoryEntry) -> Result<Payment> {
-        let id = PaymentId(Digest::from_hex(&entry.id).ok_or_else(|| unreadable("id"))?);
-        let payment = if entry.counterparty.raw().is_object() {
-            self.verify_object_payment(network, &entry.id).await?
-        } else {
+    /// Fetches and verifies the receipt for `entry`. The result has the entry's cursor and time,
+    /// but all its other contents come from the receipt.
+    async fn verify_entry(&self, network: &Network, entry: &HistoryEntry) -> Result<Change> {
+        let (account, kind) = (self.address, entry.kind(self.address));
+        let payer = if kind == ChangeKind::Paid { account } else { entry.counterparty };
+        let shard = account.raw().shard(network.genesis().level);
+        let is_signed_here = shard.contains(&payer.raw())
+            && !payer.raw().is_object()
+            && kind != ChangeKind::Collected;
+        let payment = if is_signed_here {
+            let id = PaymentId(Digest::from_hex(&entry.id).ok_or_else(|| unreadable("id"))?);
             let reply = self.connection.call("smt_getReceipt", &json!({ "id": entry.id })).await?;
             network.receipt_of(id, &hex_field(&reply, "receipt")?)?
-        };
-        if payment.payee != self.address || payment.payer == self.address {
-            return Err(bad_reply("the endpoint has listed a payment to another account"));
-        }
-        Ok(Payment { cursor: Some(entry.cursor.clone()), ..payment })
-    }
-
-    /// Fetches and verifies a payment that an object has made. Such a payment arrives as a credit,
-    /// so it is proven by a receipt for that credit in the history of the payee's shard.
-    async fn verify_object_payment(&self, network: &Network, id: &str) -> Result<Payment> {
-        let params = json!({ "id": id, "address": self.address.to_string() });
-        let receipt =
-            hex_field(&self.connection.call("smt_getHistoryReceipt", &params).await?, "receipt")?;
-        // `Network::credit` verifies the receipt, and returns its certified header and the credit.
-        let (header, credit) = network.credit(&receipt)?;
-        let is_expected = credit.id == id && credit.payer.raw().is_object() && !credit.is_reply();
-        let has_arrived = is_expected && header.shard.contains(&self.address.raw());
-        if has_arrived {
-            Ok(credit)
         } else {
-            Err(bad_reply("the endpoint has sent the receipt of another credit"))
-        }
+            let params =
+                json!({ "id": entry.id, "address": account.to_string(), "cursor": entry.cursor });
+            let reply = self.connection.call("smt_getHistoryReceipt", &params).await?;
+            let (header, credit) = network.credit(&hex_field(&reply, "receipt")?)?;
+            if header.shard != shard {
+                return Err(bad_reply("the endpoint has sent the receipt of another shard"));
+            }
+            credit
+        };
+        let has_arrived = payment.payee == account
+            && payment.amount > 0
+            && kind == ChangeKind::of_arrival(account, payment.payer, payment.is_reply());
+        let amount = match kind {
+            _ if payment.id != entry.id || payment.payer != payer => None,
+            ChangeKind::Paid if payment.is_reply() => Some(-i128::from(payment.amount)),
+            ChangeKind::Paid => Some(-i128::from(payment.amount) - i128::from(network.fee())),
+            _ => has_arrived.then_some(payment.amount.into()),
+        };
+        let amount = amount.ok_or_else(|| bad_reply("the receipt does not match its entry"))?;
+        let (time, cursor) = (entry.time, entry.cursor.clone());
+        let payment = Payment { time: Some(time), cursor: Some(cursor.clone()), ..payment };
+        Ok(Change { kind, amount, payment, time, cursor })
     }
 }
 
-/// Returns the `pruned` error that ends a stream. `unproven` is the entry whose receipt was
-/// deleted, or `None` if the history itself was deleted.
-fn pruned_error(unproven: Option<HistoryEntry>) -> Error {
-    let Some(HistoryEntry { id, cursor, .. }) = unproven else {
-        let text = "the endpoints have deleted entries after this cursor. Use a node with a \
-                    longer history, or start again without a cursor and ignore the ids that you \
-                    have seen";
-        return Error::new("pruned", text);
+/// Turns the endpoints' refusal of a cursor into the error that ends a stream.
+fn with_advice(error: Error) -> Error {
+    let advice = match error.is(&["pruned"]) {
+        true => ". Use a node with an archive, or pass \"oldest\" as `after` to accept a part",
+        false => "",
     };
-    let text = format!(
-        "the endpoints have deleted the receipt of payment {id}. Use a node with a longer \
-         history, or skip the payment by continuing after the cursor in the details"
-    );
-    Error {
-        details: [("id".into(), id), ("cursor".into(), cursor)].into(),
-        ..Error::new("pruned", text)
-    }
+    Error { message: format!("{}{advice}", error.message), retryable: false, ..error }
 }

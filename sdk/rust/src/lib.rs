@@ -57,7 +57,7 @@ pub use connection::{Builder, Connection};
 pub use data::{ByteArray, Bytes, Data, fields, read_variant, write_variant};
 pub use error::{Error, Result};
 pub use gas::{Gas, Simulation};
-pub use history::{Direction, HistoryEntry};
+pub use history::{Change, ChangeKind, Direction, HistoryEntry};
 pub use key::Key;
 pub use network::Network;
 pub use object::{Answer, Call, SharedObject};

@@ -6,11 +6,12 @@ use serde::{Deserialize, Serialize};
 use smt_types::credit::{Content, Credit};
 use smt_types::payment::Intent;
 use smt_types::{Epoch, SignedPayment};
+use std::time::SystemTime;
 
 /// A final payment that a key or an object has made, or an object's reply to a payment.
 ///
 /// All fields come from receipts that were verified against the genesis, except for
-/// `replayed` and `cursor`.
+/// `replayed`, `cursor` and `time`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Payment {
@@ -46,6 +47,8 @@ pub struct Payment {
     /// The cursor at which to resume the stream of incoming payments after this one. It is set only
     /// on payments from that stream.
     pub cursor: Option<String>,
+    /// The time of the cut that has changed the account's balance. It is set if `cursor` is.
+    pub time: Option<SystemTime>,
 }
 
 /// What a final payment has done with its request id.
@@ -134,6 +137,7 @@ impl Payment {
             reply_receipt: None,
             replayed: false,
             cursor: None,
+            time: None,
         }
     }
 
@@ -168,6 +172,7 @@ impl Payment {
             reply_receipt: None,
             replayed: false,
             cursor: None,
+            time: None,
         }
     }
 

@@ -10,27 +10,44 @@
 use crate::connection::{DEFAULT_TIMEOUT, Link, Retry};
 use crate::error::field;
 use crate::socket::Subscription;
-use crate::{Connection, Error, Result};
+use crate::{Connection, Error, Result, lock};
 use futures::stream::{self, BoxStream, Stream, StreamExt as _};
 use serde_json::Value;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::{self, Instant};
 
 /// A [`Stream`] of results. It starts when it is first read, and dropping it unsubscribes.
 #[must_use = "a watch does nothing until it is read"]
-pub struct Watch<T>(BoxStream<'static, Result<T>>);
+pub struct Watch<T> {
+    items: BoxStream<'static, Result<T>>,
+    cursor: SharedCursor,
+}
+
+/// The value of [`Watch::cursor`], which the stream's source updates.
+pub(crate) type SharedCursor = Arc<Mutex<Option<String>>>;
 
 impl<T> Watch<T> {
     pub(crate) fn new(items: impl Stream<Item = Result<T>> + Send + 'static) -> Watch<T> {
-        Watch(items.fuse().boxed())
+        Watch { items: items.fuse().boxed(), cursor: Arc::default() }
+    }
+
+    pub(crate) fn with_cursor(self, cursor: SharedCursor) -> Watch<T> {
+        Watch { cursor, ..self }
+    }
+
+    /// Returns the cursor from which to resume [`Connection::incoming`] or [`Connection::changes`].
+    /// It advances while the account is idle, and passes an item only once you ask for the next.
+    /// It is `None` before the stream has a position, and for all other streams.
+    pub fn cursor(&self) -> Option<String> {
+        lock(&self.cursor).clone()
     }
 
     /// Waits for the next item, and returns `None` at the end. Cancelling the wait loses no item.
     pub async fn next(&mut self) -> Option<Result<T>> {
-        self.0.next().await
+        self.items.next().await
     }
 
     /// Waits like [`next`](Self::next), but returns the retryable error `timeout` if nothing
@@ -45,7 +62,7 @@ impl<T> Stream for Watch<T> {
     type Item = Result<T>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context) -> Poll<Option<Result<T>>> {
-        self.0.poll_next_unpin(context)
+        self.items.poll_next_unpin(context)
     }
 }
 

@@ -133,22 +133,26 @@ declare class Connection {
      */
     verifyReceipt(receipt: Uint8Array | string, options?: WaitOptions): Promise<FinalPayment>;
     /**
-     * Yields an account's payments, newest first, as far back as the endpoint keeps them. They are
-     * not verified. Each page is fetched when it is needed.
+     * Yields an account's payments, newest first and unverified. Each page is fetched when it is
+     * needed. Ends with `pruned` if the nodes cannot go back to the network's founding.
      */
     history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
     /**
-     * Yields the payments to an account, oldest first, and then waits for new payments. Each receipt
-     * is verified. Payments made by objects are included, but objects' replies, collected fees and
-     * cancellations are not.
+     * Yields all changes of an account's balance, oldest first, and then waits for new ones. Each
+     * receipt is verified. After a failure it retries, and skips nothing. However, a lying endpoint
+     * can withhold a change or deliver it twice, so remember the ids that you have handled.
      *
-     * After a failure it retries, and skips nothing. However, a lying endpoint can withhold a payment
-     * or deliver it twice, so remember the ids that you have handled.
+     * Store a change's `cursor` once you have handled it, and the stream's own `cursor` while the
+     * account is idle. To stop, leave the loop or use `signal`.
      *
-     * To stop, leave the loop or use `signal`. Fails with `pruned` if the nodes have deleted the next
-     * payments.
+     * Fails with `pruned` if the nodes lack what comes next, and with `undone` if the cursor is not
+     * in the network's history.
      */
-    incoming(address: Address, options?: IncomingOptions): AsyncGenerator<IncomingPayment, void>;
+    changes(address: Address, options?: IncomingOptions): AccountStream<Change>;
+    /** Returns the cursor from which a stream delivers only what happens from now on. */
+    newestCursor(address: Address, options?: WaitOptions): Promise<string>;
+    /** Yields only the payments that keys and objects make to an account. See `changes`. */
+    incoming(address: Address, options?: IncomingOptions): AccountStream<IncomingPayment>;
     /**
      * Subscribes to a topic of `smt_subscribe`, and resubscribes after a lost connection. Returns a
      * function that unsubscribes.
@@ -425,6 +429,8 @@ interface HistoryEntry {
     stage: string;
     /** The epoch in which this account's shard included the payment. */
     epoch?: bigint;
+    /** The time of that epoch's cut. */
+    time: Date;
     /** Whether this is an object's reply that returns money. */
     returned: boolean;
     /** Why the object has returned the money. */
@@ -441,12 +447,41 @@ interface IncomingPayment extends FinalPayment {
      * payment, and pass it as `after` to resume.
      */
     cursor: string;
+    /** The time of the cut that has changed the account's balance, according to the endpoint. */
+    time: Date;
 }
-/** The options of `incoming`. `timeout` applies to each payment, and is unlimited by default. */
+/** A change of an account's balance, with its receipt verified. */
+interface Change {
+    /**
+     * `paid` includes cancellations and revocations. `returned` is money that an object has sent
+     * back, or has left when it was destroyed. `collected` is the fees of an epoch.
+     */
+    kind: "received" | "paid" | "returned" | "collected";
+    /** If the account has paid, this is negative and includes the fee. */
+    amount: bigint;
+    /** The payment, the reply or the fees. */
+    payment: FinalPayment;
+    /** The time of the cut that has made the change, according to the endpoint. */
+    time: Date;
+    /** Pass it as `after` to resume the stream after this change. */
+    cursor: string;
+}
+/** The result of `changes` and `incoming`. */
+interface AccountStream<T> extends AsyncGenerator<T, void> {
+    /**
+     * The cursor from which to resume. It advances while the account is idle, and passes an item only
+     * once you ask for the next. It is undefined before the stream has a position.
+     */
+    readonly cursor: string | undefined;
+}
+/**
+ * The options of `changes` and `incoming`. `timeout` applies to each item, and is unlimited by
+ * default.
+ */
 interface IncomingOptions extends WaitOptions {
     /**
-     * The cursor of the last payment that you have handled. By default the stream begins with the
-     * oldest payment that the node has.
+     * The cursor up to which you have handled everything. By default the stream begins at the
+     * network's founding. With `"oldest"` it accepts the part that the endpoint has.
      */
     after?: string | null;
 }
@@ -1306,7 +1341,7 @@ declare class Wallet {
     /** Yields this account's payments, newest first and unverified. See `Connection.history`. */
     history(options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
     /** Yields the verified payments to this account, oldest first. See `Connection.incoming`. */
-    incoming(options?: IncomingOptions): AsyncGenerator<IncomingPayment, void>;
+    incoming(options?: IncomingOptions): AccountStream<IncomingPayment>;
     /** Requests money from the faucet of a development or test network. Does not retry. */
     faucet(amount?: bigint, options?: WaitOptions): Promise<void>;
     /**
@@ -1337,7 +1372,7 @@ export { optimistic };
 export { type Cursor, type Page, type PagedQuery, type PageRange, queryKey, rows };
 export { type PagesOptions };
 export { type JoinOptions, Presence, type PresenceSession };
-export { type HistoryEntry, type IncomingOptions, type IncomingPayment };
+export { type AccountStream, type Change, type HistoryEntry, type IncomingOptions, type IncomingPayment, };
 export { type Currency, type Network, type Prices, verifyGenesis };
 export { type RequestState };
 export { type FinalPayment, type Refusal };

@@ -14,11 +14,15 @@ import { badReply, notify, SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
 import { type Gas, readGas } from "./gas.js";
 import {
+  type AccountStream,
+  type Change,
+  changes,
   history,
   type HistoryEntry,
   incoming,
   type IncomingOptions,
   type IncomingPayment,
+  newestCursor,
 } from "./history.js";
 import { addressBytes, hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
@@ -295,25 +299,35 @@ export class Connection {
   }
 
   /**
-   * Yields an account's payments, newest first, as far back as the endpoint keeps them. They are
-   * not verified. Each page is fetched when it is needed.
+   * Yields an account's payments, newest first and unverified. Each page is fetched when it is
+   * needed. Ends with `pruned` if the nodes cannot go back to the network's founding.
    */
   history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void> {
     return history(this, address, options);
   }
 
   /**
-   * Yields the payments to an account, oldest first, and then waits for new payments. Each receipt
-   * is verified. Payments made by objects are included, but objects' replies, collected fees and
-   * cancellations are not.
+   * Yields all changes of an account's balance, oldest first, and then waits for new ones. Each
+   * receipt is verified. After a failure it retries, and skips nothing. However, a lying endpoint
+   * can withhold a change or deliver it twice, so remember the ids that you have handled.
    *
-   * After a failure it retries, and skips nothing. However, a lying endpoint can withhold a payment
-   * or deliver it twice, so remember the ids that you have handled.
+   * Store a change's `cursor` once you have handled it, and the stream's own `cursor` while the
+   * account is idle. To stop, leave the loop or use `signal`.
    *
-   * To stop, leave the loop or use `signal`. Fails with `pruned` if the nodes have deleted the next
-   * payments.
+   * Fails with `pruned` if the nodes lack what comes next, and with `undone` if the cursor is not
+   * in the network's history.
    */
-  incoming(address: Address, options?: IncomingOptions): AsyncGenerator<IncomingPayment, void> {
+  changes(address: Address, options?: IncomingOptions): AccountStream<Change> {
+    return changes(this, address, options);
+  }
+
+  /** Returns the cursor from which a stream delivers only what happens from now on. */
+  async newestCursor(address: Address, options?: WaitOptions): Promise<string> {
+    return newestCursor(this, address, options);
+  }
+
+  /** Yields only the payments that keys and objects make to an account. See `changes`. */
+  incoming(address: Address, options?: IncomingOptions): AccountStream<IncomingPayment> {
     return incoming(this, address, options);
   }
 

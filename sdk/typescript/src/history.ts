@@ -1,14 +1,16 @@
 // Implements `Connection.history`, which lists an account's payments without verifying them, and
-// `Connection.incoming`, which streams verified payments to an account.
+// `Connection.changes` and `incoming`, which stream them with verified receipts. All receipts come
+// from the account's own shard, so no other shard can hold a stream up.
 //
-// Both page through `smt_getAccountHistory`. Here an *entry* is one item of that list, and a
+// All page through `smt_getAccountHistory`. Here an *entry* is one item of that list, and a
 // *cursor* is a hex string that gives an entry's position. Later entries have greater cursors.
 //
 // `connection.repeat` retries an attempt until the deadline. `distrust` rethrows an endpoint's
 // error or a failed check as retryable, so that another endpoint can be tried. `addressBytes` and
 // `bytesOf` throw on invalid input, and are sometimes called only for that.
+import { shardOf } from "./committee.js";
 import { distrust, type Endpoints, isKind } from "./distrust.js";
-import { SmtError } from "./error.js";
+import { badReply, SmtError } from "./error.js";
 import type { Address } from "./form.js";
 import { readHistoryReceipt } from "./history-receipt.js";
 import { addressBytes, addressPrefix } from "./key.js";
@@ -39,6 +41,8 @@ export interface HistoryEntry {
   stage: string;
   /** The epoch in which this account's shard included the payment. */
   epoch?: bigint;
+  /** The time of that epoch's cut. */
+  time: Date;
   /** Whether this is an object's reply that returns money. */
   returned: boolean;
   /** Why the object has returned the money. */
@@ -56,28 +60,61 @@ export interface IncomingPayment extends FinalPayment {
    * payment, and pass it as `after` to resume.
    */
   cursor: string;
+  /** The time of the cut that has changed the account's balance, according to the endpoint. */
+  time: Date;
 }
 
-/** The options of `incoming`. `timeout` applies to each payment, and is unlimited by default. */
+/** A change of an account's balance, with its receipt verified. */
+export interface Change {
+  /**
+   * `paid` includes cancellations and revocations. `returned` is money that an object has sent
+   * back, or has left when it was destroyed. `collected` is the fees of an epoch.
+   */
+  kind: "received" | "paid" | "returned" | "collected";
+  /** If the account has paid, this is negative and includes the fee. */
+  amount: bigint;
+  /** The payment, the reply or the fees. */
+  payment: FinalPayment;
+  /** The time of the cut that has made the change, according to the endpoint. */
+  time: Date;
+  /** Pass it as `after` to resume the stream after this change. */
+  cursor: string;
+}
+
+/** The result of `changes` and `incoming`. */
+export interface AccountStream<T> extends AsyncGenerator<T, void> {
+  /**
+   * The cursor from which to resume. It advances while the account is idle, and passes an item only
+   * once you ask for the next. It is undefined before the stream has a position.
+   */
+  readonly cursor: string | undefined;
+}
+
+/**
+ * The options of `changes` and `incoming`. `timeout` applies to each item, and is unlimited by
+ * default.
+ */
 export interface IncomingOptions extends WaitOptions {
   /**
-   * The cursor of the last payment that you have handled. By default the stream begins with the
-   * oldest payment that the node has.
+   * The cursor up to which you have handled everything. By default the stream begins at the
+   * network's founding. With `"oldest"` it accepts the part that the endpoint has.
    */
   after?: string | null;
 }
 
+/** The word that begins a stream with the oldest entry that the endpoint has. */
+const OLDEST = "oldest";
 const PAGE_ENTRIES_MAX = 100;
 const CURSOR_LENGTH_MAX = 256;
 const POLL_MS = 500;
 /**
- * How often to poll for the receipt of an object's payment before the endpoint counts as failed.
- * That receipt normally becomes available an epoch or two after the entry appears.
+ * How often to poll for the receipt of a credit before the endpoint counts as failed. That
+ * receipt normally becomes available an epoch or two after the entry appears.
  */
 const UNCERTIFIED_POLLS_MAX = 20;
 /**
- * How many attempts in a row must report pruned history or an invalid cursor before the stream
- * fails. This is enough to try a few endpoints.
+ * How many attempts in a row must refuse the cursor before the stream fails. This is enough to try
+ * a few endpoints.
  */
 const REFUSALS_MAX = 8;
 
@@ -122,63 +159,145 @@ export async function* history(
   } while (before !== undefined);
 }
 
-/**
- * Yields the payments to an account, oldest first, each with its receipt verified. At the end of
- * the list it keeps polling for new payments. @internal
- */
-export async function* incoming(
-  connection: Endpoints,
-  address: Address,
-  options: IncomingOptions = {},
-): AsyncGenerator<IncomingPayment, void> {
-  let after = options.after ?? "";
-  if (!isCursor(after))
-    throw new SmtError("invalid_value", "`after` must be the `cursor` of a payment");
+/** Returns the cursor after an account's newest entry. @internal */
+export function newestCursor(connection: Endpoints, address: Address, options?: WaitOptions) {
   addressBytes(address);
+  const deadline = new Deadline(options);
+  return connection.repeat(async (): Promise<string> => {
+    const params = { address, after: "now" };
+    const { next } = await connection.call("smt_getAccountHistory", params, deadline);
+    if (!isCursor(next)) throw badReply("its next page is malformed");
+    return next;
+  }, deadline);
+}
+
+/** The address of an account, or a function that finds it at the first read. */
+type Account = Address | (() => Promise<Address>);
+
+/** Streams all changes of an account's balance. @internal */
+export const changes = (connection: Endpoints, account: Account, options?: IncomingOptions) =>
+  withCursor(options, (position) =>
+    follow(connection, account, position, (change) => change, options),
+  );
+
+/** Streams the payments that an account receives. @internal */
+export function incoming(connection: Endpoints, account: Account, options?: IncomingOptions) {
+  const convert = ({ payment, time, cursor }: Change): IncomingPayment => ({
+    ...payment,
+    time,
+    cursor,
+  });
+  return withCursor(options, (at) => follow(connection, account, at, convert, options, "received"));
+}
+
+/** The value of `AccountStream.cursor`, which the stream's generator moves. */
+interface Position {
+  cursor?: string;
+}
+
+function withCursor<T>(
+  options: IncomingOptions | undefined,
+  start: (position: Position) => AsyncGenerator<T, void>,
+): AccountStream<T> {
+  const position = { cursor: (options?.after !== OLDEST && options?.after) || undefined };
+  const get = () => position.cursor;
+  return Object.defineProperty(start(position), "cursor", { get }) as AccountStream<T>;
+}
+
+/** Classifies money that `account` gets from `payer`. Fees are a credit from a key to itself. */
+function kindOfArrival(account: Address, payer: Address, isReply: boolean): Change["kind"] {
+  if (isReply) return "returned";
+  return payer === account && !isObject(addressBytes(payer)) ? "collected" : "received";
+}
+
+/**
+ * Yields an account's changes, or `only` those of one kind, oldest first and each with its receipt
+ * verified. At the end of the list it keeps polling.
+ */
+async function* follow<T>(
+  connection: Endpoints,
+  account: Account,
+  position: Position,
+  convert: (change: Change) => T,
+  options: IncomingOptions = {},
+  only?: Change["kind"],
+): AsyncGenerator<T, void> {
+  const acceptsPart = options.after === OLDEST;
+  let after = acceptsPart ? "" : (options.after ?? "");
+  if (!isCursor(after))
+    throw new SmtError("invalid_value", '`after` must be a cursor, or "oldest"');
+  const given = typeof account === "function" ? await account() : account;
+  addressBytes(given);
   // `Infinity` is the timeout unless the options have one.
   const network = await connection.network(new Deadline(options, Infinity));
-  addressBytes(address, network.address_prefix);
-  const payee = address.toLowerCase();
+  const own = addressBytes(given, network.address_prefix);
+  const address = given.toLowerCase() as Address;
   /**
    * The fetched entries that follow `after`. They are dropped after a failure, because the stream
    * would otherwise wait forever for the receipt of an entry that an endpoint made up.
    */
   let page: { entries: HistoryEntry[]; next: string } | undefined;
-  /** The cursor of the last payment that was delivered, or else the one that the user passed. */
+  /** The cursor of the last change that was delivered, or else the one that the user passed. */
   let delivered = after;
   let refusals = 0;
   let uncertified = 0;
 
-  /**
-   * Fetches and verifies an entry's receipt. If the payer is an object, that is a history receipt,
-   * and the result is undefined while no certified cut includes the payment.
-   */
-  async function prove(
-    { id, counterparty }: HistoryEntry,
-    deadline: Deadline,
-  ): Promise<FinalPayment | undefined> {
-    if (!isObject(addressBytes(counterparty)))
-      return readReceipt(
-        bytesOf((await connection.call("smt_getReceipt", { id }, deadline)).receipt),
-        network,
-      );
+  /** Returns the kind of change that an entry claims to be. */
+  const kindOf = ({ direction, counterparty, returned }: HistoryEntry) =>
+    direction === "out" ? "paid" : kindOfArrival(address, counterparty, returned);
+
+  /** Fetches and verifies a credit's receipt. Returns undefined while no certified cut has it. */
+  async function credit({ id, cursor }: HistoryEntry, deadline: Deadline) {
     try {
-      const { receipt } = await connection.call("smt_getHistoryReceipt", { id, address }, deadline);
-      return readHistoryReceipt(bytesOf(receipt), network, addressBytes(address));
+      const params = { id, address, cursor };
+      const { receipt } = await connection.call("smt_getHistoryReceipt", params, deadline);
+      return readHistoryReceipt(bytesOf(receipt), network, own);
     } catch (error) {
       if (isKind(error, "not_yet") && ++uncertified % UNCERTIFIED_POLLS_MAX > 0) return undefined;
       throw error;
     }
   }
 
+  /** Verifies an entry, of which only the cursor and the time are used. See `credit`. */
+  async function prove(entry: HistoryEntry, deadline: Deadline): Promise<Change | undefined> {
+    const [{ id, time, cursor }, kind] = [entry, kindOf(entry)];
+    const payer = kind === "paid" ? address : entry.counterparty;
+    const from = addressBytes(payer);
+    const isSignedHere =
+      shardOf(from, network.level) === shardOf(own, network.level) &&
+      !isObject(from) &&
+      kind !== "collected";
+    const payment = isSignedHere
+      ? readReceipt(
+          bytesOf((await connection.call("smt_getReceipt", { id }, deadline)).receipt),
+          network,
+        )
+      : await credit(entry, deadline);
+    if (!payment) return undefined;
+    const isReply = Boolean(payment.answer || payment.refusal);
+    const hasArrived =
+      payment.payee === address &&
+      payment.amount > 0n &&
+      kind === kindOfArrival(address, payer, isReply);
+    need(
+      payment.id === id && payment.payer === payer && (kind === "paid" || hasArrived),
+      "the receipt does not match its entry",
+    );
+    const fee = isReply ? 0n : network.fee;
+    const amount = kind === "paid" ? -payment.amount - fee : payment.amount;
+    return { kind, amount, payment, time, cursor };
+  }
+
   /**
-   * Returns the next verified incoming payment, and moves `after` past it. Returns undefined if
-   * there is none yet.
+   * Returns the next verified change, and moves `after` past it. Returns undefined if there is none
+   * yet.
    */
-  async function advance(deadline: Deadline): Promise<IncomingPayment | undefined> {
+  async function advance(deadline: Deadline): Promise<Change | undefined> {
     for (;;) {
+      position.cursor = after || undefined;
       if (!page) {
-        const reply = await connection.call("smt_getAccountHistory", { address, after }, deadline);
+        const params = { address, after: after || (acceptsPart ? OLDEST : "") };
+        const reply = await connection.call("smt_getAccountHistory", params, deadline);
         const entries = readEntries(reply, address);
         need(
           entries.every(({ cursor }, at) => cursor > (entries[at - 1]?.cursor ?? after)),
@@ -191,26 +310,16 @@ export async function* incoming(
         page = { entries, next: reply.next };
       }
       const { entries, next } = page;
-      // Cancellations and revocations are listed as payments from the account itself.
-      const at = entries.findIndex(
-        ({ direction, returned, collected, counterparty }) =>
-          direction === "in" && !returned && !collected && counterparty !== payee,
-      );
+      const at = entries.findIndex((entry) => !only || kindOf(entry) === only);
       if (at < 0) {
         [after, page] = [next, undefined];
         if (entries.length === 0) return undefined;
         continue;
       }
-      const { id, cursor } = entries[at]!;
-      const paid = await prove(entries[at]!, deadline);
-      if (!paid) return undefined;
-      need(paid.id === id && paid.payee === payee, "the receipt is of another payment");
-      need(
-        !paid.answer && !paid.refusal && paid.payer !== payee,
-        "the receipt is of a reply, of fees or of a cancellation",
-      );
-      [after, page, uncertified] = [cursor, { entries: entries.slice(at + 1), next }, 0];
-      return { ...paid, cursor };
+      const change = await prove(entries[at]!, deadline);
+      if (!change) return undefined;
+      [after, page, uncertified] = [change.cursor, { entries: entries.slice(at + 1), next }, 0];
+      return change;
     }
   }
 
@@ -220,36 +329,25 @@ export async function* incoming(
    */
   function failed(error: unknown): undefined {
     page = undefined;
-    // A node refuses a cursor that lies in the future. An earlier endpoint may have named it to
-    // hide payments, so go back to the last payment that was delivered.
-    if (isKind(error, "invalid_params") && after !== delivered) {
+    refusals = isKind(error, "pruned", "undone", "invalid_params") ? refusals + 1 : 0;
+    if (refusals < REFUSALS_MAX) return distrust(error);
+    // An earlier endpoint may have named a false cursor to hide payments. Going back to the last
+    // delivery is safe, because the user has booked nothing since.
+    if (!isKind(error, "pruned") && after !== delivered) {
       after = delivered;
       return;
     }
-    refusals = isKind(error, "pruned", "invalid_params") ? refusals + 1 : 0;
-    if (refusals < REFUSALS_MAX) return distrust(error);
-    if (!isKind(error, "pruned"))
-      throw new SmtError(
-        "invalid_value",
-        "the nodes do not accept `after` as the cursor of a payment",
-      );
-    const advice =
-      "use a node that keeps its full history, " +
-      "or begin again without `after` and skip the ids that you know";
-    throw new SmtError(
-      "pruned",
-      `the nodes have deleted payments or receipts that this stream has not delivered; ${advice}`,
-      false,
-      error.details,
-    );
+    const { kind, message, details } = error as SmtError;
+    const advice = '. Use a node with an archive, or pass "oldest" as `after` to accept a part';
+    throw new SmtError(kind, kind === "pruned" ? message + advice : message, false, details);
   }
 
   for (let deadline = new Deadline(options, Infinity); ;) {
-    const payment = await connection.repeat(() => advance(deadline).catch(failed), deadline);
+    const change = await connection.repeat(() => advance(deadline).catch(failed), deadline);
     refusals = 0;
-    if (payment) {
+    if (change) {
       delivered = after;
-      yield payment;
+      yield convert(change);
       deadline = new Deadline(options, Infinity);
     } else {
       await connection.until(sleep(POLL_MS), deadline);
@@ -271,6 +369,8 @@ function readEntries({ entries }: { entries: any[] }, address: Address): History
       collected = false,
     } = entry;
     const memo = bytesOf(entry.memo);
+    const time = new Date(textField(entry, "time"));
+    need(!Number.isNaN(time.getTime()), "an entry has no time");
     bytesOf(id, 32);
     addressBytes(counterparty, addressPrefix(address));
     const areFlagsValid = typeof returned === "boolean" && typeof collected === "boolean";
@@ -298,6 +398,7 @@ function readEntries({ entries }: { entries: any[] }, address: Address): History
       direction,
       counterparty,
       ...numbers,
+      time,
       memo,
       memoText: memoTextOf(memo),
       stage,

@@ -30,7 +30,13 @@ export { type Cursor, type Page, type PagedQuery, type PageRange, queryKey, rows
 export { type PagesOptions } from "./pager.js";
 export { type JoinOptions, Presence, type PresenceSession } from "./presence.js";
 
-export { type HistoryEntry, type IncomingOptions, type IncomingPayment } from "./history.js";
+export {
+  type AccountStream,
+  type Change,
+  type HistoryEntry,
+  type IncomingOptions,
+  type IncomingPayment,
+} from "./history.js";
 export { type Currency, type Network, type Prices, verifyGenesis } from "./network.js";
 export { type RequestState } from "./payment.js";
 export { type FinalPayment, type Refusal } from "./receipt.js";

@@ -10,7 +10,13 @@ import type { Connection } from "./connection.js";
 import { distrust, isKind } from "./distrust.js";
 import { badReply, outcomeUnknown, signerError, SmtError } from "./error.js";
 import { type Address, t } from "./form.js";
-import type { HistoryEntry, IncomingOptions, IncomingPayment } from "./history.js";
+import {
+  type AccountStream,
+  type HistoryEntry,
+  incoming,
+  type IncomingOptions,
+  type IncomingPayment,
+} from "./history.js";
 import { addressBytes, addressText, publicKeyOf, type Signer } from "./key.js";
 import { fetchReply, withReply } from "./outcome.js";
 import {
@@ -294,8 +300,8 @@ export class Wallet {
   }
 
   /** Yields the verified payments to this account, oldest first. See `Connection.incoming`. */
-  async *incoming(options?: IncomingOptions): AsyncGenerator<IncomingPayment, void> {
-    yield* this.#connection.incoming(await this.address(new Deadline(options, Infinity)), options);
+  incoming(options?: IncomingOptions): AccountStream<IncomingPayment> {
+    return incoming(this.#connection, () => this.address(new Deadline(options, Infinity)), options);
   }
 
   /** Requests money from the faucet of a development or test network. Does not retry. */

@@ -130,7 +130,7 @@ function fits(found: any, wanted: any): boolean {
   return Object.keys(wanted).every((name) => fits(found[name], wanted[name]));
 }
 
-/** A new key in another shard than this object. */
+/** A new key in another shard than this address. */
 function keyApart(object: string): { secret: string; address: string } {
   const key = Key.make();
   const address = key.address("smtdev");
@@ -172,7 +172,8 @@ class Client {
   readonly #withheld = new Map<string, string>();
   #verdict = "";
   #delayMs = 0;
-  #subscriptions = 0;
+  /** The subscriptions of each socket. They end with it, as when a client leaves a slow endpoint. */
+  readonly #subscriptions = new Map<Line, number>();
   #read = { arguments: "", after: "", read: "" };
   #changed = Infinity;
 
@@ -182,7 +183,8 @@ class Client {
     genesis: string,
     loot: Loot,
   ) {
-    const [self, payee] = [this.#key, Key.make()].map((key) => key.address("smtdev"));
+    const self = this.#key.address("smtdev");
+    const payee = keyApart(self).address;
     this.#values = {
       object,
       genesis,
@@ -263,7 +265,6 @@ class Client {
       const earlier = [...this.endpoint.lines];
       await this.runner.get("connect", this.#settings);
       earlier.forEach((line) => line.cut());
-      this.#subscriptions = 0;
     },
     kill: () => this.runner.kill().then(() => this.#revive()),
     "begin elsewhere": async (...step) => {
@@ -328,7 +329,8 @@ class Client {
     wills: () =>
       [...this.endpoint.lines].reduce((sum, line) => sum + (this.#wills.get(line) ?? 0), 0),
     sockets: () => this.endpoint.lines.size,
-    subscriptions: () => this.#subscriptions,
+    subscriptions: () =>
+      [...this.endpoint.lines].reduce((sum, line) => sum + (this.#subscriptions.get(line) ?? 0), 0),
     "last read": () => ({
       ...this.#read,
       isAfterChange: Number(this.#read.after) >= this.#changed,
@@ -363,11 +365,13 @@ class Client {
       bytes[place < 0 ? bytes.length + place : place]! ^= 1;
       return bytes.toString("hex");
     },
-    "future cursor": (address) => {
-      // A cursor consists of the account, an epoch, a direction and a number.
-      const account = Buffer.from(addressBytes(address)).toString("hex");
-      return `${account}00000000ffffffff${"00".repeat(9)}`;
+    "future cursor": async (address) => {
+      const params = { address, after: "now" };
+      const { next } = await ask(network.urls[0]!, "smt_getAccountHistory", params);
+      // The epoch follows the two bytes of the generation.
+      return `${next.slice(0, 4)}00000000ffffffff${next.slice(20)}`;
     },
+    "is later": (one, other) => one > other,
     fees: async (...counts) => {
       const { fee } = (await ask(network.urls[0]!, "smt_nodeInfo")).limits.prices;
       return Object.fromEntries(counts.map((count) => [count, count * Number(fee)]));
@@ -408,8 +412,10 @@ class Client {
     if (call.method === "smt_readObject") this.#read = call.params;
     if (call.method === "smt_submitOperation") this.#changed = Number(reply.result?.ordinal);
     if (call.method === "smt_subscribe") this.#closed.delete(reply.result?.subscription);
-    if (call.method === "smt_subscribe" && reply.result) this.#subscriptions++;
-    if (call.method === "smt_unsubscribe" && reply.result?.removed) this.#subscriptions--;
+    const count = (more: number) =>
+      this.#subscriptions.set(call.line, (this.#subscriptions.get(call.line) ?? 0) + more);
+    if (call.method === "smt_subscribe" && reply.result) count(1);
+    if (call.method === "smt_unsubscribe" && reply.result?.removed) count(-1);
     const fault =
       this.faults[0]?.on === on && !reply.error?.data.retryable ? this.faults.shift() : undefined;
     if (fault?.cut) return call.line.cut();

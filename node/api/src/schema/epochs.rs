@@ -8,19 +8,23 @@ use crate::wire::{AddressText, Decimal, Hex32, HexBytes, SafeText, ShardWord, Uu
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Request of `smt_getEpochs`.
+/// Request of `smt_getEpochs`. Without `cursor`, `shard` and `epoch`, the reply has no rows, and
+/// its `next` has a cursor for each shard with which the network was founded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EpochsQuery {
-    /// The shard.
-    pub shard: ShardWord,
-    /// The epoch to begin with. A shard's first epoch is 1.
-    pub epoch: Decimal<u64>,
-    /// How many rows of that epoch to leave out, because an earlier reply had them; by default 0.
+    /// A cursor from the `next` of an earlier reply.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub skip: Option<u32>,
-    /// How long to wait if the shard has not reached that epoch yet, in milliseconds. The reply is
-    /// empty after that time.
+    pub cursor: Option<String>,
+    /// The shard to begin with in place of a cursor, together with `epoch`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shard: Option<ShardWord>,
+    /// The epoch to begin with, from 1 on. Never continue with an epoch that you have stored,
+    /// because a restarted network counts its epochs anew.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub epoch: Option<Decimal<u64>>,
+    /// How long to wait if the shard has nothing new, in milliseconds. The reply has no rows after
+    /// that time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u32>,
 }
@@ -39,10 +43,8 @@ pub struct EpochRows {
     pub operations: Vec<OperationRow>,
     /// The events that the operations have emitted.
     pub events: Vec<EventRow>,
-    /// The `epoch` of the next request. All earlier epochs are complete with this reply.
-    pub next_epoch: Decimal<u64>,
-    /// The `skip` of the next request.
-    pub next_skip: u32,
+    /// The cursors that replace the request's. Continue with each of them.
+    pub next: Vec<String>,
 }
 
 /// Who has made a payment, and why.

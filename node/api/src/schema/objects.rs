@@ -269,6 +269,10 @@ pub struct RecordQuery {
     pub id: Hex32,
     /// The address of the operation's object, or of the account whose history has the entry.
     pub address: AddressText,
+    /// The entry's `cursor`. With it, the node can tell an entry that it has pruned from one that
+    /// is in no cut yet, and asks the replicas that keep more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<String>,
 }
 
 /// The reply to one of the object's messages, which the object's program has failed to handle.

@@ -87,9 +87,12 @@ timeouts!(
 
 impl Check for schema::EpochsQuery {
     fn check(&self) -> Result<(), String> {
-        match self.epoch.0 {
-            0 => Err("epoch is 0, which is the genesis; the first cut has epoch 1".to_owned()),
-            _ => check_timeout(self.timeout_ms),
+        match (&self.cursor, &self.shard, self.epoch.map(|epoch| epoch.0)) {
+            (None, Some(_), Some(0)) => {
+                Err("epoch is 0, which is the genesis; the first cut has epoch 1".to_owned())
+            }
+            (None, Some(_), Some(_)) | (_, None, None) => check_timeout(self.timeout_ms),
+            _ => Err("give either `cursor`, or both `shard` and `epoch`".to_owned()),
         }
     }
 }

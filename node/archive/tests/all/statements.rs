@@ -51,15 +51,16 @@ fn only_the_last_cut_before_a_time_ends_a_period() {
     let (all, archive) = (shard.span(), shard.archive(4));
     let account = statement(&shard, 0, all).account;
     let time = |epoch| archive.folder.cut(epoch).unwrap().time_us();
+    let genesis = archive.folder.genesis();
     for last in 1..all.last {
         let made =
             Statement::make(&archive.folder, account, Span { last, ..all }, &|_| true).unwrap();
         made.verify(&shard.trust()).unwrap();
-        assert!(made.closing.is_last_before(time(last + 1)));
-        assert!(!made.closing.is_last_before(time(last + 1) + 1));
-        assert!(!made.closing.is_last_before(time(last)));
+        assert!(made.closing.is_last_before(time(last + 1), genesis));
+        assert!(!made.closing.is_last_before(time(last + 1) + 1, genesis));
+        assert!(!made.closing.is_last_before(time(last), genesis));
     }
-    assert!(!statement(&shard, 0, all).closing.is_last_before(u64::MAX));
+    assert!(!statement(&shard, 0, all).closing.is_last_before(u64::MAX, genesis));
 }
 
 #[test]

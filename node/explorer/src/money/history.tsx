@@ -22,6 +22,7 @@ import {
   Pager,
   Reported,
   Table,
+  Time,
   Trouble,
   useCursors,
 } from "../ui.js";
@@ -92,6 +93,7 @@ const columnsOf = (
   describe: (payee: string) => Description | undefined,
 ): Column<Entry>[] => [
   { name: "Payment", cell: (entry) => nameOf(entry, address) },
+  { name: "Date", cell: ({ time }) => <Time us={Date.parse(time) * 1000} /> },
   { name: "From or to", cell: ({ counterparty }) => <Address of={counterparty} /> },
   {
     name: "Amount",
@@ -132,7 +134,8 @@ export function Payments({ address }: { address: string }) {
     { address, limit: 20, before },
     before ? undefined : 2000,
   );
-  const next = reply?.next;
+  // With `first_epoch`, the next page would fail with `pruned`.
+  const next = reply?.first_epoch ? undefined : reply?.next;
   // Fetch the interfaces of the objects that these payments call, to show the calls by name.
   const called = (reply?.entries ?? [])
     .filter(({ memo }) => callOf(memo))
@@ -162,11 +165,13 @@ export function Payments({ address }: { address: string }) {
         <Trouble of={error} what="Payments" />
       )}
       <Pager back={back} next={towards(next)}>
-        {!next && reply?.first_epoch && (
-          <>
-            This node keeps payments from epoch <Amount of={reply.first_epoch} /> on.
-          </>
-        )}
+        {reply?.first_epoch === "1"
+          ? "Payments from before the network's restart are only in its old archive."
+          : reply?.first_epoch && (
+              <>
+                This node keeps payments from epoch <Amount of={reply.first_epoch} /> on.
+              </>
+            )}
       </Pager>
     </Card>
   );

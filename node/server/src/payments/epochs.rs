@@ -2,19 +2,18 @@
 //! page by page.
 //!
 //! Each epoch is a list of *rows*, one for each payment, credit, void slot, operation and event. A
-//! page can end within an epoch. So its *cursor* has the next epoch to read (`next_epoch`), and the
-//! number of that epoch's rows to skip (`next_skip`).
+//! page can end within an epoch, so its [`Cursor`] counts the rows that have been read there.
 
+use super::cursor::{self, Cursor, Position};
 use crate::context;
 use crate::getters::{self, LineId};
 use crate::node::{self, Node};
-use smt_api::error::RpcError;
+use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{EpochRows, EpochsQuery};
-use smt_api::wire::Decimal;
 use smt_archive::rows::{Row, rows};
 use smt_archive::{ArchiveError, Span};
 use smt_replica::past::Past;
-use smt_types::{Epoch, Genesis};
+use smt_types::{Epoch, Genesis, ShardAddress};
 
 /// The approximate JSON size, in bytes, at which a page is full.
 const PAGE_BYTES: usize = 1 << 20;
@@ -25,32 +24,75 @@ const ROW_BYTES: usize = 400;
 /// The maximum number of epochs in a page. This bounds the work when the epochs are empty.
 const EPOCHS_MAX: usize = 256;
 
-/// Answers `smt_getEpochs` from this node's store and archive. Waits until the requested epoch is
+/// Returns the shard that has to answer a request. Any shard can give the first cursors.
+pub(crate) fn shard_of(node: &Node, params: &EpochsQuery) -> Result<ShardAddress, RpcError> {
+    match (&params.cursor, &params.shard) {
+        (Some(text), _) => Ok(Cursor::parse(&node.view.genesis, None, "cursor", text)?.shard),
+        (None, Some(shard)) => node.shard(shard),
+        (None, None) => Ok(node.id().shard),
+    }
+}
+
+/// Answers `smt_getEpochs` from this node's store and archive. Waits until the next epoch is
 /// certified, and returns an empty page if the request's deadline passes first.
 pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<EpochRows, RpcError> {
-    let first = params.epoch.0;
-    let empty = EpochRows {
-        next_epoch: params.epoch,
-        next_skip: params.skip.unwrap_or(0),
-        ..EpochRows::default()
+    let start = match (&params.cursor, params.epoch) {
+        (Some(text), _) => Cursor::parse(&node.view.genesis, None, "cursor", text)?,
+        (None, Some(epoch)) => cursor_before(node, Epoch(epoch.0)).await?,
+        (None, None) => return first_cursors(node),
+    };
+    start.check_header(node).await?;
+    let (first, skip) = match start.position {
+        end if end == Position::end_of(end.epoch) => (end.epoch.saturating_add(1), 0),
+        Position { epoch, place: (_, read) } => (epoch, read),
     };
     let Ok(last) = tokio::time::timeout_at(context::deadline(), until_certified(node, first)).await
     else {
-        return node.check_fresh().map(|()| empty);
+        node.check_fresh()?;
+        return Ok(EpochRows { next: vec![start.to_string()], ..EpochRows::default() });
     };
+    // The cursor may have been ahead of this node at the first check.
+    start.check_header(node).await?;
     let (handle, genesis) = (node.handle.clone(), node.view.genesis.clone());
     // Read on a getter thread, in a separate queue for reads of whole epochs.
     let page = getters::run(LineId::Epochs, move || {
-        read(&handle.past, &genesis, Span { first, last }, empty)
+        read(&handle.past, &genesis, Span { first, last }, skip)
     })
     .await?;
     page.map_err(|error| match error {
-        ArchiveError::Missing(_) => node::pruned(
-            &format!("this node does not have epoch {first}"),
-            first_readable(&node.handle.past),
-        ),
+        ArchiveError::Missing(_) => lacks(node, first),
         other => node::archive_error(other),
     })
+}
+
+/// Returns a page without rows, with the cursor at which each shard was founded.
+fn first_cursors(node: &Node) -> Result<EpochRows, RpcError> {
+    let genesis = &node.view.genesis;
+    if genesis.predecessor.is_some() {
+        return Err(cursor::before_restart());
+    }
+    let first = node.view.network.genesis_headers.iter().map(|header| {
+        Cursor::new(genesis, header.shard, None, Position::end_of(0), header.digest()).to_string()
+    });
+    Ok(EpochRows { next: first.collect(), ..EpochRows::default() })
+}
+
+/// Returns the cursor from which this shard's rows begin with `epoch`.
+async fn cursor_before(node: &Node, epoch: Epoch) -> Result<Cursor, RpcError> {
+    let position = Position::before(epoch);
+    if position.epoch > node.handle.past.newest() {
+        let text = format!("the shard is still two or more epochs before epoch {epoch}");
+        return Err(RpcError::new(ErrorKind::NotYet, text));
+    }
+    let header =
+        node.read_headers(position.epoch, move |past| past.digest_of(position.epoch)).await?;
+    let header = header.ok_or_else(|| lacks(node, epoch.0))?;
+    Ok(Cursor::new(&node.view.genesis, node.id().shard, None, position, header))
+}
+
+fn lacks(node: &Node, epoch: u64) -> RpcError {
+    let first = first_readable(&node.handle.past);
+    node::pruned(&format!("this node does not have epoch {epoch}"), first)
 }
 
 /// Returns the first epoch of the newest gapless run of epochs that this node can serve.
@@ -79,15 +121,14 @@ async fn until_certified(node: &Node, epoch: u64) -> u64 {
     }
 }
 
-/// Fills `page` with the rows of the epochs in `span`, and advances its cursor. The cursor must
-/// initially point into the first epoch of `span`.
+/// Reads a page of the epochs in `span`, without the first `skip` rows of its first epoch.
 fn read(
     past: &Past,
     genesis: &Genesis,
     span: Span,
-    mut page: EpochRows,
+    mut skip: u64,
 ) -> Result<EpochRows, ArchiveError> {
-    let mut bytes = 0usize;
+    let (mut page, mut bytes) = (EpochRows::default(), 0usize);
     for epoch in span.epochs().take(EPOCHS_MAX) {
         let decided = match past.read(epoch) {
             Ok(decided) => decided,
@@ -96,17 +137,24 @@ fn read(
             Err(_) if epoch > span.first => break,
             Err(error) => return Err(error),
         };
-        for row in rows(&decided, genesis, page.next_skip as usize) {
+        let header = &decided.cut.header;
+        let next_at = |position| {
+            vec![Cursor::new(genesis, header.shard, None, position, header.digest()).to_string()]
+        };
+        for row in rows(&decided, genesis, usize::try_from(skip).unwrap_or(usize::MAX)) {
             if bytes >= PAGE_BYTES {
-                return Ok(page);
+                return Ok(EpochRows {
+                    next: next_at(Position { epoch, place: (0, skip) }),
+                    ..page
+                });
             }
             // Variable-length fields count twice, because JSON has them in hex.
             bytes = bytes
                 .saturating_add(ROW_BYTES)
                 .saturating_add(add(&mut page, row).saturating_mul(2));
-            page.next_skip = page.next_skip.saturating_add(1);
+            skip = skip.saturating_add(1);
         }
-        (page.next_epoch, page.next_skip) = (Decimal(epoch.saturating_add(1)), 0);
+        (page.next, skip) = (next_at(Position::end_of(epoch)), 0);
     }
     Ok(page)
 }

@@ -1,48 +1,63 @@
-//! Pages through an account's *history*, the list of payments that it has made and received. Recent
-//! epochs come from the store, and older epochs from the archive's files.
+//! Pages through an account's *history*, the list of all changes of its balance. Recent epochs come
+//! from the store, and older epochs from the archive's files.
 //!
-//! Each *entry* of a history is one payment. Its key consists of the account's address, the epoch,
-//! the direction (outgoing first) and a number, so keys sort by time. The *cursor* with which a
-//! client requests the next page is such a key in hex.
+//! Each *entry* of a history is one payment. Its [`Position`] consists of the epoch, the direction
+//! (outgoing first) and a number. In the store, its key is the account's address and that position.
+//!
+//! A history is *whole* if it reaches back to the network's founding. A client never gets to the
+//! beginning of any other without the error `pruned`, unless it has asked for a part.
 
 use super::accounts::Accounts;
+use super::cursor::{self, Cursor, Position};
 use crate::getters::{self, LineId};
-use crate::node::{self, store_error};
+use crate::node::{self, Node, store_error};
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, Direction};
 use smt_api::stage::Stage;
 use smt_api::wire::{Decimal, HexBytes};
 use smt_archive::Span;
+use smt_archive::rows::time_text;
 use smt_consensus::stored;
 use smt_replica::history::{self, HistoryEntry, HistoryReader};
 use smt_replica::past::Past;
 use smt_store::{Column, KeyRange, Order};
-use smt_types::{Address, Epoch, Seq};
+use smt_types::{Address, Epoch};
 
 /// The number of archive records after which a page ends early. Reading that many takes a few
 /// tenths of a second.
 const ARCHIVE_RECORDS_MAX: u64 = 100_000;
 
-/// A request for a page. The keys are those of [`Column::History`], which are also the cursors.
-#[derive(Clone)]
+/// Where a client wants a page to begin.
+#[derive(Clone, Copy)]
+enum Start {
+    /// At the newest entry, going back.
+    Newest,
+    Before(Position),
+    /// At the network's founding.
+    Founding,
+    /// At the oldest entry that this node has.
+    Oldest,
+    After(Position),
+}
+
+/// A request for a page, which has only entries strictly between `after` and `before`.
+#[derive(Clone, Copy)]
 struct Query {
     address: Address,
-    /// The page has only keys above this one.
-    after: Vec<u8>,
-    /// The page has only keys below this one.
-    before: Vec<u8>,
+    after: Position,
+    before: Position,
     order: Order,
     limit: usize,
 }
 
-/// Entries with their keys, in the order of the query.
+/// Entries with their positions, in the order of the query.
 #[derive(Default)]
 struct Page {
-    entries: Vec<(Vec<u8>, HistoryEntry)>,
-    /// The last key that was examined, if the page ended before the query's range did. The next
-    /// page continues from there.
-    stop: Option<Vec<u8>>,
+    entries: Vec<(Position, HistoryEntry)>,
+    /// The last position that was examined, if the page ended before the query's range did. The
+    /// next page continues from there.
+    stop: Option<Position>,
 }
 
 impl Page {
@@ -55,47 +70,34 @@ impl Page {
         }
         if self.entries.len() >= limit {
             self.entries.truncate(limit);
-            self.stop = self.entries.last().map(|(key, _)| key.clone());
+            self.stop = self.entries.last().map(|(position, _)| *position);
         }
         self
     }
 }
 
-/// Returns the epoch in a history key, or 0 if `key` is not a complete key.
-fn epoch_of(key: &[u8]) -> u64 {
-    stored::read_history_key(key).map_or(0, |(epoch, ..)| epoch.0)
-}
-
-/// Returns the lowest key that an account can have in an epoch.
-fn first_key(address: &Address, epoch: u64) -> Vec<u8> {
-    stored::paid_key(address, Epoch(epoch), Seq(0))
-}
-
-/// Returns the highest key that an account can have in an epoch.
-fn last_key(address: &Address, epoch: u64) -> Vec<u8> {
-    stored::received_key(address, Epoch(epoch), u64::MAX)
-}
-
 impl Query {
     /// Reads the page from the archived epochs of `span`.
     fn read_archive(&self, past: &Past, span: Span) -> Result<Page, RpcError> {
-        let span = span.within(Span { first: epoch_of(&self.after), last: epoch_of(&self.before) });
+        let span = span.within(Span { first: self.after.epoch, last: self.before.epoch });
         // Ask for one more epoch than the limit, because the cursor's own epoch may have no entries
         // left.
         let (mut page, mut records, epochs_max) =
             (Page::default(), 0u64, self.limit.saturating_add(1));
         // The archive's index lists the epochs in which the account has paid or was paid.
-        for (epoch, count) in
-            past.epochs_of(&self.address, span, self.order, epochs_max).into_iter().zip(1..)
-        {
+        let epochs = past.epochs_of(&self.address, span, self.order, epochs_max);
+        for (epoch, count) in epochs.map_err(store_error)?.into_iter().zip(1..) {
             let decided = past.read(epoch).map_err(node::archive_error)?;
-            let mut entries = history::archived(&decided, &self.address);
-            entries.retain(|(key, _)| self.after < *key && *key < self.before);
+            let mut entries: Vec<_> = history::archived(&decided, &self.address)
+                .into_iter()
+                .filter_map(|(key, entry)| Some((Position::at_end_of(&key)?, entry)))
+                .filter(|(position, _)| self.after < *position && *position < self.before)
+                .collect();
             let end = match self.order {
-                Order::Ascending => last_key(&self.address, epoch),
+                Order::Ascending => Position::end_of(epoch),
                 Order::Descending => {
                     entries.reverse();
-                    first_key(&self.address, epoch)
+                    Position::before(Epoch(epoch))
                 }
             };
             records = records.saturating_add(decided.transactions.root().count.into());
@@ -111,9 +113,7 @@ impl Query {
 }
 
 impl Accounts {
-    /// Serves `smt_getAccountHistory`. The page is oldest first if the request has the cursor
-    /// `after` (empty for the beginning), and otherwise newest first. Fails with `pruned` if a
-    /// cursor points into epochs that this node no longer has.
+    /// Serves `smt_getAccountHistory`.
     pub(crate) async fn get_account_history(
         &self,
         params: schema::AccountHistory,
@@ -123,120 +123,158 @@ impl Accounts {
         self.check_histories()?;
         // Serve only epochs that the index thread has finished. A later epoch's entries may be
         // partly written, and a polling client would move its cursor past the missing entries.
-        let indexed = self.until_indexed().await?.0;
-        let before =
-            params.before.as_deref().map(|text| cursor(&address, "before", text)).transpose()?;
-        let after = params.after.as_deref().filter(|text| !text.is_empty());
-        let after = after.map(|text| cursor(&address, "after", text)).transpose()?;
-        self.check_cursor_epoch(after.as_deref().map_or(0, epoch_of), indexed)?;
-        let later = first_key(&address, indexed.saturating_add(1));
-        let query = Query {
-            address,
-            after: after.clone().unwrap_or_else(|| address.0.to_vec()),
-            before: before.iter().fold(later, |later, before| later.min(before.clone())),
-            order: if params.after.is_some() { Order::Ascending } else { Order::Descending },
-            limit: usize::try_from(params.page_size()).unwrap_or(100),
+        let newest = self.until_indexed().await?.0.min(self.node.handle.past.newest());
+        let (start, end) =
+            (self.start_of(&params, &address, newest).await?, Position::end_of(newest));
+        let (order, after, before) = match start {
+            // The cursor is from a node that is ahead of this one.
+            Start::After(after) if after > end => {
+                let (entries, next) = (Vec::new(), params.after);
+                return Ok(schema::History { entries, next, first_epoch: None });
+            }
+            Start::Before(before) if before > end => {
+                let text = "this node has not reached the cursor's epoch yet; try again";
+                return Err(RpcError::new(ErrorKind::Behind, text));
+            }
+            Start::Newest => (Order::Descending, Position::end_of(0), end),
+            Start::Before(before) => (Order::Descending, Position::end_of(0), before),
+            Start::Founding | Start::Oldest => (Order::Ascending, Position::end_of(0), end),
+            Start::After(after) => (Order::Ascending, after, end),
         };
+        let limit = usize::try_from(params.page_size()).unwrap_or(100);
+        let query = Query { address, after, before, order, limit };
         let (recent, stored_from) = tokio::task::block_in_place(|| self.read_store(&query))?;
         // This is the epoch from which the archive and the store together have no gap.
-        let first = self.node.handle.past.first_complete(stored_from);
-        if before.is_some_and(|key| epoch_of(&key) < first.0) {
-            return Err(node::pruned("older payments were deleted here", first));
+        let first = self.node.handle.past.first_complete(stored_from).max(Epoch(1));
+        let is_whole = self.check_reach(start, address, first).await?;
+        let older = Span { first: first.0, last: stored_from.0.saturating_sub(1) };
+        let page = self.add_archive(query, recent, older).await?;
+        // An operator may have pruned the archive meanwhile, and its index would then list less.
+        if self.node.handle.past.first_complete(stored_from) > first {
+            return Err(just_pruned());
         }
-        if after.as_ref().is_some_and(|key| epoch_of(key) < first.0) {
-            return Err(node::pruned(
-                "payments after this cursor may have been deleted here",
-                first,
-            ));
-        }
-        let page = self
-            .add_archive(
-                &query,
-                recent,
-                Span { first: first.0, last: stored_from.0.saturating_sub(1) },
-            )
-            .await?;
-        let next = match query.order {
-            Order::Descending => page.stop,
-            // Never move the cursor backwards, because it may come from a node that is ahead of
-            // this one.
-            Order::Ascending => page.stop.or_else(|| Some(last_key(&address, indexed))).max(after),
+        let (next, is_oldest) = match order {
+            Order::Ascending => (page.stop.or(Some(end)), matches!(start, Start::Oldest)),
+            // Send the client on into the missing epochs, so that it gets an error there.
+            Order::Descending => {
+                (page.stop.or((!is_whole).then(|| Position::before(first))), page.stop.is_none())
+            }
         };
-        let entries =
-            page.entries.into_iter().map(|(key, entry)| self.for_client(&key, entry)).collect();
-        Ok(schema::History {
-            entries,
-            next: next.map(hex::encode),
-            first_epoch: (first.0 > 0).then_some(Decimal(first.0)),
+        let first_epoch = (is_oldest && !is_whole).then_some(Decimal(first.0));
+        Ok(schema::History { first_epoch, ..self.for_client(address, page.entries, next).await? })
+    }
+
+    /// Reads where the page begins, and checks a cursor against this node's headers.
+    async fn start_of(
+        &self,
+        params: &schema::AccountHistory,
+        address: &Address,
+        newest: u64,
+    ) -> Result<Start, RpcError> {
+        Ok(match (params.before.as_deref(), params.after.as_deref()) {
+            (Some(text), _) => Start::Before(self.position_of(address, "before", text).await?),
+            (None, None) => Start::Newest,
+            (None, Some("")) => Start::Founding,
+            (None, Some("oldest")) => Start::Oldest,
+            (None, Some("now")) => Start::After(Position::end_of(newest)),
+            (None, Some(text)) => Start::After(self.position_of(address, "after", text).await?),
         })
     }
 
-    /// Rejects a cursor whose epoch is more than ten epochs and a minute beyond the newest indexed
-    /// epoch. The router has checked that this node is up to date, so no honest node can have
-    /// issued such a cursor. Without an error, the client would keep getting empty pages.
-    fn check_cursor_epoch(&self, cursor: u64, indexed: u64) -> Result<(), RpcError> {
-        let lead = cursor.saturating_sub(indexed);
-        if lead > 10 && lead.saturating_mul(self.node.view.genesis.epoch_ms.into()) > 60_000 {
-            return Err(RpcError::new(
-                ErrorKind::InvalidParams,
-                "`after` is a cursor of an epoch that has not come",
-            ));
+    /// Returns the position of the cursor in the parameter `name`, which must belong to this
+    /// account's history.
+    pub(super) async fn position_of(
+        &self,
+        address: &Address,
+        name: &str,
+        text: &str,
+    ) -> Result<Position, RpcError> {
+        let cursor = Cursor::parse(&self.node.view.genesis, Some(address), name, text)?;
+        cursor.check_header(&self.node).await.map(|()| cursor.position)
+    }
+
+    /// Returns whether the history is whole, given that this node has the epochs from `first` on.
+    /// Fails with `pruned` if a page that begins at `start` needs earlier ones.
+    async fn check_reach(
+        &self,
+        start: Start,
+        address: Address,
+        first: Epoch,
+    ) -> Result<bool, RpcError> {
+        if first == Epoch(1) && self.node.view.genesis.predecessor.is_none() {
+            return Ok(true);
         }
-        Ok(())
+        // A key's account is never deleted, so a key without one has never had an entry.
+        let is_unused = || {
+            self.node.ask(move |replica, _| {
+                !address.is_object() && replica.ledger().cut_account(&address).is_none()
+            })
+        };
+        let needs_earlier = match start {
+            Start::After(after) => after < Position::before(first),
+            Start::Before(before) => before <= Position::before(first),
+            _ if is_unused().await? => return Ok(true),
+            Start::Founding => true,
+            Start::Newest | Start::Oldest => false,
+        };
+        match first {
+            _ if !needs_earlier => Ok(false),
+            Epoch(1) => Err(cursor::before_restart()),
+            _ => Err(node::pruned("this account may have older entries", first)),
+        }
+    }
+
+    /// Returns the first epoch from which the store has all entries, and this node their headers.
+    fn first_with_headers(&self) -> Epoch {
+        let thinned = stored::thinned(&self.node.committed());
+        self.first_in_store().max(self.node.handle.past.first_complete(thinned))
     }
 
     /// Reads the page from the store. Also returns the first epoch that the store covers; older
     /// ones must come from the archive.
     fn read_store(&self, query: &Query) -> Result<(Page, Epoch), RpcError> {
-        let lowest = first_key(&query.address, self.first_in_store().0);
-        let range = KeyRange::all().after(&query.after).from(&lowest).before(&query.before);
-        let rows = self
-            .node
-            .handle
-            .store()
-            .scan(Column::History, &range, query.order, query.limit)
-            .map_err(store_error)?;
+        let key = |position: Position| [&query.address.0[..], &position.to_bytes()].concat();
+        let after = query.after.max(Position::before(self.first_with_headers()));
+        let range = KeyRange::all().after(&key(after)).before(&key(query.before));
+        let store = self.node.handle.store();
+        let rows =
+            store.scan(Column::History, &range, query.order, query.limit).map_err(store_error)?;
         let committed = self.node.committed();
         let mut reader = HistoryReader::new(&committed);
-        let mut entries: Vec<_> = rows
+        let entries: Vec<_> = rows
             .iter()
-            .filter_map(|(key, value)| Some((key.clone(), reader.entry(key, value)?)))
+            .filter_map(|(key, value)| Some((Position::at_end_of(key)?, reader.entry(key, value))))
             .collect();
         // Pruning runs concurrently, so drop the entries of epochs that were deleted during the
-        // read.
-        let first = self.first_in_store();
-        entries.retain(|(key, _)| epoch_of(key) >= first.0);
-        let stop = rows.last().filter(|_| rows.len() == query.limit).map(|(key, _)| key.clone());
+        // read. Any other entry has to be there.
+        let first = self.first_with_headers();
+        let kept = entries.into_iter().filter(|(position, _)| position.epoch >= first.0);
+        let entries = kept.map(|(position, entry)| Some((position, entry?))).collect::<Option<_>>();
+        let text = "this node's store lacks a payment of that history; use another endpoint";
+        let entries = entries.ok_or_else(|| RpcError::new(ErrorKind::Internal, text))?;
+        let last = rows.last().filter(|_| rows.len() == query.limit);
+        let stop = last.and_then(|(key, _)| Position::at_end_of(key));
         // The archive supplies the deleted epochs. So a descending page must not stop within them,
         // and an ascending page stops no earlier than their end.
         let stop = match query.order {
-            Order::Descending => stop.filter(|key| epoch_of(key) >= first.0),
-            Order::Ascending => {
-                stop.map(|key| key.max(last_key(&query.address, first.0.saturating_sub(1))))
-            }
+            Order::Descending => stop.filter(|stop| stop.epoch >= first.0),
+            Order::Ascending => stop.map(|stop| stop.max(Position::before(first))),
         };
         Ok((Page { entries, stop }, first))
     }
 
     /// Completes `recent`, a page read from the store, with entries of the epochs in `older`, which
     /// only the archive has.
-    async fn add_archive(
-        &self,
-        query: &Query,
-        recent: Page,
-        older: Span,
-    ) -> Result<Page, RpcError> {
+    async fn add_archive(&self, query: Query, recent: Page, older: Span) -> Result<Page, RpcError> {
         let is_descending = query.order == Order::Descending;
-        let is_needed = older.last >= older.first.max(epoch_of(&query.after)).max(1)
+        let is_needed = older.last >= older.first.max(query.after.epoch)
             && !(is_descending && recent.stop.is_some());
         if !is_needed {
             return Ok(recent);
         }
         let taken = if is_descending { recent.entries.len() } else { 0 };
-        let (rest, handle) = (
-            Query { limit: query.limit.saturating_sub(taken), ..query.clone() },
-            self.node.handle.clone(),
-        );
+        let rest = Query { limit: query.limit.saturating_sub(taken), ..query };
+        let handle = self.node.handle.clone();
         let old =
             getters::run(LineId::Archive, move || rest.read_archive(&handle.past, older)).await??;
         Ok(if is_descending {
@@ -246,47 +284,74 @@ impl Accounts {
         })
     }
 
-    /// Converts an entry to its API type. Adds the fee, the cursor, and the payment's stage:
-    /// `proven` if a global proof covers its epoch, and otherwise `snapshotted` (in a cut) for an
-    /// outgoing payment or `credited` for an incoming payment.
-    fn for_client(&self, key: &[u8], entry: HistoryEntry) -> schema::HistoryEntry {
-        let fee = self.node.view.genesis.limits.prices.map(|prices| Decimal(prices.fee.0));
-        let stage = match entry.out {
-            _ if self.proofs.proven_epoch() >= Some(entry.epoch) => Stage::Proven,
-            true => Stage::Snapshotted,
-            false => Stage::Credited,
+    /// Converts a page to its API type. Dates and cursors come from the headers of its epochs.
+    async fn for_client(
+        &self,
+        address: Address,
+        entries: Vec<(Position, HistoryEntry)>,
+        next: Option<Position>,
+    ) -> Result<schema::History, RpcError> {
+        let positions = entries.iter().map(|(position, _)| *position).chain(next);
+        let oldest = positions.map(|position| position.epoch).min().unwrap_or(u64::MAX);
+        let (node, proven) = (self.node.clone(), self.proofs.proven_epoch());
+        let convert = move |past: &Past| {
+            let genesis = &node.view.genesis;
+            let cursor = |position, header| {
+                Cursor::new(genesis, node.id().shard, Some(&address), position, header).to_string()
+            };
+            let mut listed = Vec::new();
+            for of_epoch in entries.chunk_by(|(one, _), (other, _)| one.epoch == other.epoch) {
+                let header = past.header(of_epoch.first()?.0.epoch)?;
+                listed.extend(of_epoch.iter().map(|(position, entry)| schema::HistoryEntry {
+                    time: time_text(header.dense.time_us),
+                    cursor: cursor(*position, header.digest()),
+                    ..describe(&node, proven, entry.clone())
+                }));
+            }
+            let next = match next {
+                Some(next) => Some(cursor(next, past.digest_of(next.epoch)?)),
+                None => None,
+            };
+            Some(schema::History { entries: listed, next, first_epoch: None })
         };
-        schema::HistoryEntry {
-            id: entry.id.into(),
-            direction: if entry.out { Direction::Out } else { Direction::In },
-            counterparty: address_text(&entry.counterparty, self.node.view.hrp()),
-            amount: Decimal(entry.amount.0),
-            // A `returned` entry is an object's reply that gives money back, and has no fee.
-            fee: fee.filter(|_| entry.out && !entry.returned),
-            seq: Decimal(entry.seq.0),
-            stage,
-            memo: HexBytes(entry.memo),
-            returned: entry.returned.then_some(true),
-            refusal: entry
-                .refusal
-                .map(|(kind, text)| schema::Refusal { kind: kind.into(), text: text.into() }),
-            // A `collected` entry is the sum of a cut's fees, paid to the fee account.
-            collected: entry.collected.then_some(true),
-            epoch: Some(Decimal(entry.epoch.0)),
-            cursor: hex::encode(key),
-        }
+        self.node.read_headers(oldest, convert).await?.ok_or_else(just_pruned)
     }
 }
 
-/// Decodes `text`, the cursor in the parameter `name`, to a key of this account's history.
-fn cursor(address: &Address, name: &str, text: &str) -> Result<Vec<u8>, RpcError> {
-    let key = hex::decode(text)
-        .ok()
-        .filter(|key| key.starts_with(&address.0) && stored::read_history_key(key).is_some());
-    key.ok_or_else(|| {
-        RpcError::new(
-            ErrorKind::InvalidParams,
-            format!("`{name}` is no cursor of this account's history"),
-        )
-    })
+/// Converts an entry to its API type, without its date and cursor. Adds the fee, and the payment's
+/// stage: `proven` up to the epoch `proven`, which a global proof covers, and otherwise
+/// `snapshotted` (in a cut) for an outgoing payment or `credited` for an incoming payment.
+fn describe(node: &Node, proven: Option<Epoch>, entry: HistoryEntry) -> schema::HistoryEntry {
+    let fee = node.view.genesis.limits.prices.map(|prices| Decimal(prices.fee.0));
+    let stage = match entry.out {
+        _ if proven >= Some(entry.epoch) => Stage::Proven,
+        true => Stage::Snapshotted,
+        false => Stage::Credited,
+    };
+    schema::HistoryEntry {
+        id: entry.id.into(),
+        direction: if entry.out { Direction::Out } else { Direction::In },
+        counterparty: address_text(&entry.counterparty, node.view.hrp()),
+        amount: Decimal(entry.amount.0),
+        // A `returned` entry is an object's reply that gives money back, and has no fee.
+        fee: fee.filter(|_| entry.out && !entry.returned),
+        seq: Decimal(entry.seq.0),
+        stage,
+        memo: HexBytes(entry.memo),
+        returned: entry.returned.then_some(true),
+        refusal: entry
+            .refusal
+            .map(|(kind, text)| schema::Refusal { kind: kind.into(), text: text.into() }),
+        // A `collected` entry is the sum of a cut's fees, paid to the fee account.
+        collected: entry.collected.then_some(true),
+        epoch: Some(Decimal(entry.epoch.0)),
+        time: String::new(),
+        cursor: String::new(),
+    }
+}
+
+/// Returns the error for a page whose epochs were pruned while it was being read.
+fn just_pruned() -> RpcError {
+    let text = "this node has just deleted an epoch that the page needs; try again";
+    RpcError::new(ErrorKind::ShardUnavailable, text)
 }

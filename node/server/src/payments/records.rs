@@ -75,6 +75,13 @@ impl Records {
         &self,
         params: schema::RecordQuery,
     ) -> Result<schema::ReceiptReply, RpcError> {
+        if let Some(text) = &params.cursor {
+            let address = self.node.address(&params.address)?;
+            let first = self.node.first_kept();
+            if self.accounts.position_of(&address, "cursor", text).await?.epoch < first.0 {
+                return Err(node::pruned("the entry was deleted here", first));
+            }
+        }
         let receipt = match self.accounts.credited_epoch(&params.id.into()).await {
             Some(epoch) => self.prove_credit(params.id.into(), epoch).await?,
             // On a closed network, an object's data is private to its owner. Such a network gives

@@ -60,7 +60,8 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     };
     if let Some(name) = &flags.at {
         let address = account_of(&context.keyring(&network), name)?;
-        let query = RecordQuery { id: id.into(), address: network.show(&address).into() };
+        let query =
+            RecordQuery { id: id.into(), address: network.show(&address).into(), cursor: None };
         let bytes = match context.remote.call::<GetHistoryReceipt>(&query) {
             Err(failure) if failure.kind == "not_yet" => {
                 if is_never_credited(context, &network, id, &address) {

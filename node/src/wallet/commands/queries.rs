@@ -11,10 +11,12 @@ use smt_api::error::ErrorKind;
 use smt_api::methods::{GetAccountHistory, GetObject};
 use smt_api::schema::{AccountHistory, Direction, HistoryEntry, ObjectQuery, Stage};
 use smt_api::wire::{Decimal, HexBytes};
+use smt_archive::rows::time_text;
 use smt_base::output::{Failure, Report, one_line};
 use smt_ledger::objects::Description;
 use smt_types::payment::read_call;
-use smt_types::{Address, Digest};
+use smt_types::proof::HistoryReceipt;
+use smt_types::{Address, Canonical as _, Digest, Receipt};
 use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
 use smt_wallet::receipts;
@@ -127,9 +129,8 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         let unlisted = unlisted_payments(&network, address, &page, limit);
         page.entries.splice(0..0, unlisted);
     }
-    let mut lines = Vec::new();
     let mut descriptions = BTreeMap::new();
-    lines.extend(page.entries.iter().map(|entry| {
+    let changes = page.entries.iter().map(|entry| {
         // This entry is not a payment, but the fees that a fee account has collected in one epoch.
         if entry.collected == Some(true) {
             return format!(
@@ -165,21 +166,22 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
             "{sign}{}{fee} {side} {}  {stage}  seq {}  {}{memo}",
             entry.amount, entry.counterparty, entry.seq, entry.id
         )
-    }));
+    });
+    // A date is shown to the second.
+    let dates = page.entries.iter().map(|entry| one_line(entry.time.get(..19).unwrap_or_default()));
+    let mut lines: Vec<_> =
+        dates.zip(changes).map(|(date, change)| format!("{date}Z  {change}")).collect();
     if lines.is_empty() {
         lines.push("no payments".into());
     }
-    match (&page.next, &page.first_epoch) {
-        (Some(next), _) => {
-            lines.push(format!("more: --before {}", smt_base::output::one_line(next)))
-        }
-        (None, Some(first)) => {
-            lines.push(format!("this node has no payments from before epoch {first}"))
-        }
-        (None, None) => {}
-    }
-    if page.next.is_none() && network.genesis().predecessor.is_some() {
-        lines.push("payments from before the network's restart are only in its old archive".into());
+    if let Some(next) = page.next.as_deref().map(one_line) {
+        lines.push(match page.first_epoch {
+            None => format!("more: --before {next}"),
+            Some(Decimal(1)) => {
+                "payments from before the network's restart are only in its old archive".into()
+            }
+            Some(first) => format!("this node has no payments from before epoch {first}"),
+        });
     }
     Ok(Report::new(
         lines.join("\n"),
@@ -206,7 +208,8 @@ fn unlisted_payments(
     // highest outgoing seq is on this page or an older one, unless it was pruned. If there is no
     // older page, each payment can be looked up on this one.
     let outgoing = page.entries.iter().filter(|entry| entry.direction == Direction::Out);
-    let older = page.next.as_ref().and(outgoing.map(|entry| entry.seq.0).max());
+    let has_older_page = page.next.is_some() && page.first_epoch.is_none();
+    let older = outgoing.map(|entry| entry.seq.0).max().filter(|_| has_older_page);
     receipts::of_payer(network, &address, None)
         .take_while(|payment| older.is_none_or(|older| payment.seq > older))
         .map(|payment| HistoryEntry {
@@ -217,6 +220,7 @@ fn unlisted_payments(
             fee: network.genesis().limits.prices.map(|prices| Decimal(prices.fee.0)),
             seq: Decimal(payment.seq),
             stage: Stage::Final,
+            time: time_text(receipt_time_us(&payment.receipt).unwrap_or_default()),
             memo: HexBytes(payment.memo),
             cursor: String::new(),
             returned: None,
@@ -227,4 +231,11 @@ fn unlisted_payments(
         .filter(|kept| page.entries.iter().all(|entry| entry.id != kept.id))
         .take(limit)
         .collect()
+}
+
+/// Returns the time of a receipt's batch, or that of the header in a history receipt.
+fn receipt_time_us(bytes: &[u8]) -> Option<u64> {
+    let of_batch = Receipt::from_bytes(bytes, bytes.len()).map(|receipt| receipt.header.dense);
+    let of_header = |_| HistoryReceipt::from_bytes(bytes, bytes.len()).map(|it| it.header.dense);
+    Some(of_batch.or_else(of_header).ok()?.time_us)
 }

@@ -161,6 +161,11 @@ impl<T> Iter<T> {
     pub fn next_within(&mut self, timeout: Duration) -> Option<Result<T>> {
         block_on(self.0.next_within(timeout))
     }
+
+    /// Returns the cursor from which to resume an account's stream. See [`Watch::cursor`].
+    pub fn cursor(&self) -> Option<String> {
+        self.0.cursor()
+    }
 }
 
 impl<T> Iterator for Iter<T> {

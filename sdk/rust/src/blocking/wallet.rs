@@ -4,7 +4,9 @@
 use super::connection::Connection;
 use super::object::Iter;
 use super::runtime::block_on;
-use crate::{Address, HistoryEntry, Payment, Payout, RequestId, Requests, Result, Signer, Stage};
+use crate::{
+    Address, Change, HistoryEntry, Payment, Payout, RequestId, Requests, Result, Signer, Stage,
+};
 use smt_types::{PaymentId, SignedPayment};
 use std::time::Duration;
 
@@ -165,5 +167,17 @@ impl Connection {
     /// payments. See [`crate::Connection::incoming`].
     pub fn incoming(&self, address: Address, after: Option<&str>) -> Iter<Payment> {
         self.as_async().incoming(address, after).into()
+    }
+
+    /// Iterates over all verified changes of the account's balance, oldest first, and waits for new
+    /// ones. See [`crate::Connection::changes`].
+    pub fn changes(&self, address: Address, after: Option<&str>) -> Iter<Change> {
+        self.as_async().changes(address, after).into()
+    }
+
+    /// Returns the cursor after the account's newest entry. See
+    /// [`crate::Connection::newest_cursor`].
+    pub fn newest_cursor(&self, address: Address) -> Result<String> {
+        block_on(self.as_async().newest_cursor(address))
     }
 }

@@ -176,12 +176,13 @@ async fn incoming_payments_include_no_cancellation() {
     let entry = |id: String, from: String, cursor: &str| {
         json!({
             "id": id, "direction": "in", "counterparty": from, "amount": "0", "seq": "0", "memo": "",
-            "stage": "final", "cursor": cursor,
+            "stage": "final", "time": "2027-01-04T09:30:00Z", "cursor": cursor,
         })
     };
+    let giver = smt_client::Address::new(node.genesis.hrp(), stranger.public().address());
     let entries = [
         entry(cancelled.id, own.to_string(), "01"),
-        entry(gift.id().to_string(), payee().to_string(), "02"),
+        entry(gift.id().to_string(), giver.to_string(), "02"),
     ];
     let receipt = hex::encode(node.make_receipt(&gift.sign(&stranger)));
     let lister = StandIn::before(&node, move |method, _| match method {
