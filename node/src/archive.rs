@@ -17,7 +17,7 @@ mod prune;
 mod restart;
 mod verify;
 
-pub(crate) use restart::add_lost_payments;
+pub(crate) use restart::{add_lost_payments, is_archive};
 
 use clap::{Args, Subcommand};
 

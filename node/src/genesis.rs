@@ -6,6 +6,7 @@
 //! | `operator` | `genesis operator`: creates an operator's secret keys and public file |
 //! | `build` | `genesis build`: builds the genesis from public files alone |
 //! | `export` | `genesis export`: exports a stopped node's store, so that a new network can continue from it |
+//! | `restart`, `successor` | `smt-node restart`: ends a network as planned, and prepares the state directories of the next |
 //! | `words` | formats the output of `genesis show` and of the other commands |
 //! | `development` | `genesis --seed`: creates a development network with all its keys |
 
@@ -13,7 +14,11 @@ mod build;
 mod development;
 mod export;
 mod operator;
+mod restart;
+mod successor;
 pub(crate) mod words;
+
+pub use restart::RestartCommand;
 
 use crate::run::replica_files::network_from;
 use anyhow::Context as _;
@@ -24,7 +29,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// Found a network, restart one, or describe one.
+/// Found a network, continue one that has failed, or describe one.
 ///
 /// For a test network or a network of value, each node operator runs `genesis operator` and sends
 /// the public file to a coordinator. The coordinator writes a description, from which everybody

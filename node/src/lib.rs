@@ -3,7 +3,7 @@
 //!
 //! | module | commands |
 //! | --- | --- |
-//! | [`genesis`], [`init`] | create a network, and prepare a node's state directory |
+//! | [`genesis`], [`init`] | create or restart a network, and prepare a node's state directory |
 //! | [`run`], [`dev`] | run one replica; run a whole network in one process |
 //! | [`join`], [`faucet`] | join a network through any endpoint; make the key of a test network's faucet |
 //! | [`admin`] | what a node operator does beside a node: `status`, `peers`, `seat`, `rules`, `snapshot`, `db`, `config`, `log-level` |

@@ -14,7 +14,7 @@ use smt_node::completions::CompletionsCommand;
 use smt_node::dev::{DevCommand, DevSettings};
 use smt_node::explorer::ExplorerCommand;
 use smt_node::faucet::FaucetCommand;
-use smt_node::genesis::GenesisCommand;
+use smt_node::genesis::{GenesisCommand, RestartCommand};
 use smt_node::init::InitCommand;
 use smt_node::join::JoinCommand;
 use smt_node::light::LightCommand;
@@ -88,6 +88,7 @@ enum Command {
     Archive(ArchiveCommand),
 
     Genesis(GenesisCommand),
+    Restart(RestartCommand),
     Faucet(FaucetCommand),
     Zk(ZkCommand),
 
@@ -122,6 +123,9 @@ fn main() -> ExitCode {
         ),
         Command::Genesis(genesis) => {
             with_logging(log, || exit_code(genesis.run().map(|()| ExitCode::SUCCESS)))
+        }
+        Command::Restart(restart) => {
+            with_logging(log, || exit_code(restart.run().map(|()| ExitCode::SUCCESS)))
         }
         Command::Init(init) => {
             with_logging(log, || exit_code(init.run().map(|()| ExitCode::SUCCESS)))

@@ -41,8 +41,8 @@ SOURCE_SUFFIXES = {
     ".circom",
 }
 HIDDEN_COMMANDS = ["reference"]
-# Beginnings of the names of tests, and a name that is generated.
-EXEMPT = {"a_live_upgrade", "the_stored_proof", "online_presence"}
+# Beginnings of the names of tests, and names that are generated.
+EXEMPT = {"a_live_upgrade", "adjusted_up", "the_stored_proof", "online_presence"}
 
 
 @dataclass

@@ -22,8 +22,10 @@
 //! stays provable ([`SlotProof`]) as long as its batch is kept.
 
 mod body;
+mod postings;
 
 pub use body::{Body, RanEntry};
+pub use postings::{Posting, Reason, postings};
 
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_consensus::stored;

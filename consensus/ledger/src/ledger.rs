@@ -553,7 +553,8 @@ impl Ledger for ShardLedger {
         let objects = self.objects.settle(value.log.end, delivered).at(value.dense.time_us);
         // List the credits for the history: those from other shards, those that objects have sent,
         // and one for the fees.
-        let credits = recorded(self.shard, value.epoch, credits, &arrivals.paid, fees);
+        let fees = fees.map(|(to, sum)| Credit::of_fees(value.network, to, value.epoch, sum));
+        let credits = recorded(self.shard, credits, &arrivals.paid, fees.as_ref());
         self.execution =
             Some(Execution::new(value.epoch, plan, objects, credits, self.supply(), slice));
         Ok(arrivals)

@@ -467,7 +467,7 @@ impl EpochState {
             .filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
         missing.extend(open.map(|(epoch, _)| (Ask::Headers(*epoch), None)));
         // After our committee's last cut, we need the hand-over to continue with the next one.
-        if self.is_closed(cx.id) {
+        if self.is_closed(cx.id) && !self.header.is_end() {
             missing.push((cx.id.ask_hand_overs(), None));
         }
     }

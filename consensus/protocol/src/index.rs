@@ -19,13 +19,13 @@
 
 use crate::context::{Cx, Timer};
 use crate::ports::{Column, JoinedPayment, Reader, Write, arrived, history_order, recorded};
-use crate::requests::Requests;
+use crate::requests::{self, Requests};
 use crate::stored::{self, HistoryRow};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, Parcel};
 use smt_types::{
-    Address, Amount, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, SignedPayment, Slot,
+    Address, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, SignedPayment, Slot,
 };
 use std::collections::VecDeque;
 
@@ -54,8 +54,8 @@ struct Manifest {
     parcels: Vec<(ShardAddress, Vec<u64>)>,
     /// The payments and messages that this shard's objects have sent.
     paid: Vec<Credit>,
-    /// The fee account and what it has collected.
-    fees: Option<(Address, Amount)>,
+    /// What the fee account has collected.
+    fees: Option<Credit>,
     /// Whether the cut gets rows for account histories.
     has_histories: bool,
 }
@@ -161,8 +161,8 @@ pub(crate) struct UnindexedCut {
     credits: Vec<(ShardAddress, u64, PaymentId, Address)>,
     /// The payments and messages that this shard's objects have sent.
     paid: Vec<Credit>,
-    /// The fee account and what it has collected.
-    fees: Option<(Address, Amount)>,
+    /// What the fee account has collected.
+    fees: Option<Credit>,
     /// Whether the cut gets rows for account histories.
     has_histories: bool,
     /// Each payment's index in `payments`.
@@ -184,7 +184,7 @@ impl UnindexedCut {
         payments: Vec<JoinedPayment>,
         consumed: Vec<(ShardAddress, Vec<Parcel>)>,
         mut paid: Vec<Credit>,
-        fees: Option<(Address, Amount)>,
+        fees: Option<Credit>,
     ) -> UnindexedCut {
         let mut by_id = Table::new();
         by_id.reserve(payments.len());
@@ -230,14 +230,14 @@ impl UnindexedCut {
         let parcels =
             self.consumed.iter().map(|(source, parcels)| (*source, ends(parcels))).collect();
         let payments = self.payments.iter().map(|payment| payment.position).collect();
-        let UnindexedCut { shard, ref batches, ref paid, fees, has_histories, .. } = *self;
+        let UnindexedCut { shard, ref batches, ref paid, ref fees, has_histories, .. } = *self;
         let manifest = Manifest {
             shard,
             batches: batches.clone(),
             payments,
             parcels,
             paid: paid.clone(),
-            fees,
+            fees: fees.clone(),
             has_histories,
         };
         stored::put(column, stored::epoch_key(self.epoch), &manifest)
@@ -293,12 +293,7 @@ impl UnindexedCut {
 
     /// Returns the fee account, if it has collected something.
     pub(crate) fn fee_account(&self) -> Option<Address> {
-        self.fees.map(|(account, _)| account)
-    }
-
-    /// Returns the cut's fees as a credit to the fee account.
-    fn fees(&self) -> Option<Credit> {
-        self.fees.map(|(account, sum)| Credit::of_fees(account, self.epoch, sum))
+        self.fees.as_ref().map(|fees| fees.payee)
     }
 
     /// Returns the digest of a payment's batch, and the payment's index in that batch.
@@ -404,7 +399,7 @@ impl UnindexedCut {
                 add(Column::History, credit.payee.0, Row::ObjectPayee(number, nth));
             }
         }
-        if let Some(fees) = self.fees() {
+        if let Some(fees) = &self.fees {
             add(Column::Credited, fees.payment.0.0, Row::FeesId);
             add(Column::History, fees.payee.0, Row::Fees);
         }
@@ -446,7 +441,7 @@ impl UnindexedCut {
             }
             Row::Credit(number) => credited(self.credits.get(number as usize)?.2),
             Row::Sent(number) => credited(self.paid.get(number as usize)?.payment),
-            Row::FeesId => credited(self.fees()?.payment),
+            Row::FeesId => credited(self.fees.as_ref()?.payment),
             Row::CreditPayee(number, nth) => {
                 let (source, number, _, payee) = self.credits.get(number as usize)?;
                 history(
@@ -471,11 +466,8 @@ impl UnindexedCut {
                 )
             }
             Row::Fees => {
-                let (account, sum) = self.fees?;
-                history(
-                    stored::received_key(&account, epoch, u64::MAX),
-                    HistoryRow::Fees(account, sum),
-                )
+                let fees = self.fees.clone()?;
+                history(stored::received_key(&fees.payee, epoch, u64::MAX), HistoryRow::Fees(fees))
             }
         })
     }
@@ -590,6 +582,18 @@ impl Index {
     }
 }
 
+/// Returns the writes with which a new store takes over the request ids that the store `old` knows,
+/// so that it need not refuse those from before a restart. `old` must belong to the same operator,
+/// and its shard must have ended with the cut of `epoch`. Returns `None` if it lacks that cut's
+/// ids.
+pub fn inherit_ids(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<Item = Write>> {
+    let unwritten = stored::rows(old, Column::Unindexed, &[], &[])
+        .filter_map(|(key, value)| UnindexedCut::read(&key, &value, old))
+        .flat_map(|cut| cut.payments)
+        .filter_map(|joined| Some(stored::put_request(&joined.request_key()?, &joined.id)));
+    Some(requests::inherit(old, epoch)?.chain(unwritten))
+}
+
 /// Returns the payments of the cut of `epoch`, ordered by slot, and the credits that it has
 /// recorded. Returns `None` if the cut had neither, or has been pruned. This reads every batch that
 /// has one of the payments.
@@ -598,10 +602,9 @@ pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>
     let manifest = Manifest::of(reader, epoch)?;
     let credits = recorded(
         manifest.shard,
-        epoch,
         &manifest.read_parcels(reader),
         &manifest.paid,
-        manifest.fees,
+        manifest.fees.as_ref(),
     );
     Some((manifest.read_payments(reader, |_, signed| signed.clone()), credits))
 }

@@ -355,7 +355,7 @@ pub fn arrived(
     all.filter(move |(_, _, credit)| here.contains(&credit.payee))
 }
 
-/// Returns the credits that the cut of `epoch` adds to the history of shard `here`. They are the
+/// Returns the credits that a cut adds to the history of shard `here`. They are the
 /// incoming credits in `consumed`, the credits that the shard's objects have sent (`paid`), and one
 /// credit for the cut's `fees`. The last two arguments come from the cut's [`Arrivals`].
 ///
@@ -363,18 +363,13 @@ pub fn arrived(
 #[must_use]
 pub fn recorded(
     here: ShardAddress,
-    epoch: Epoch,
     consumed: &[(ShardAddress, Vec<Parcel>)],
     paid: &[Credit],
-    fees: Option<(Address, Amount)>,
+    fees: Option<&Credit>,
 ) -> Vec<Credit> {
     let credited =
         arrived(here, consumed).map(|(_, _, credit)| credit).filter(|credit| credit.is_recorded());
-    credited
-        .chain(paid)
-        .cloned()
-        .chain(fees.map(|(account, sum)| Credit::of_fees(account, epoch, sum)))
-        .collect()
+    credited.chain(paid).chain(fees).cloned().collect()
 }
 
 /// Compares two credits of one cut, for the order in which account histories and archives list

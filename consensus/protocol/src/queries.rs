@@ -59,6 +59,12 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.announced.as_ref()
     }
 
+    /// Returns whether the shard has ended for a restart, so that its state is final.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        self.parts.epoch.has_ended()
+    }
+
     /// Returns, for each seat, the epoch of its newest report and the reconfigurations that the
     /// report approves. Only the current committee's reports since this replica started are known.
     #[must_use]

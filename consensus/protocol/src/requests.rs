@@ -67,6 +67,19 @@ struct Span {
     count: u64,
 }
 
+/// Returns the writes that copy the written ids and the floor from the store `old` to a new one.
+/// Returns `None` unless `old` has the ids up to the cut of `epoch`.
+pub(crate) fn inherit(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<Item = Write>> {
+    let span = stored::get::<Span>(old, Column::Kept, SPAN).filter(|span| span.epoch == epoch)?;
+    let written = stored::rows(old, Column::Request, &[], &[]).map(|(key, value)| Write {
+        column: Column::Request,
+        key,
+        value: Some(value),
+    });
+    let span = stored::put(Column::Kept, SPAN.to_vec(), &Span { epoch: Epoch(0), ..span });
+    Some(written.chain([span]))
+}
+
 /// The payment that has used an id.
 #[derive(Clone, Copy, Debug)]
 struct Use {
@@ -162,7 +175,8 @@ pub(crate) struct Requests {
 
 impl Requests {
     /// Loads the floor at startup. If the ledger's state has come from elsewhere, as from peers or
-    /// from an earlier network, the ids of that state are unknown. The floor then rises above them.
+    /// from an earlier network without `inherit`, the ids of that state are unknown. The floor
+    /// then rises above them.
     pub(crate) fn restore(cx: &Cx<'_>) -> Requests {
         let (newest_us, ahead) = cx.ledger.request_ids();
         let epoch = cx.ledger.epoch();

@@ -166,7 +166,10 @@ mod tests {
                     routes.adjacent(start).any(|other| other == home)
                 );
                 let [payer, payee] = [start, home].map(|shard| accounts[shard.index() as usize]);
-                let credit = Credit { payee, ..Credit::of_fees(payer, Epoch(0), Amount(1)) };
+                let credit = Credit {
+                    payee,
+                    ..Credit::of_fees(smt_types::NetworkId(1), payer, Epoch(0), Amount(1))
+                };
                 let route = route(routes, start, home);
                 for (source, destination) in pairs() {
                     let is_hop = route.windows(2).any(|hop| hop == [source, destination]);

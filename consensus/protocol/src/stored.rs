@@ -179,8 +179,8 @@ pub enum HistoryRow {
     /// A payment made by an object of this shard. No batch contains it, so the row does. The tag on
     /// disk is 2.
     Paid(Credit),
-    /// The fee account, and the sum of a cut's fees. The tag on disk is 3.
-    Fees(Address, smt_types::Amount),
+    /// The sum of a cut's fees. The tag on disk is 3.
+    Fees(Credit),
 }
 
 /// Returns the history key of a payment that an account has made: address ‖ epoch ‖ 0 ‖ seq.

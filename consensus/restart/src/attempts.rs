@@ -6,7 +6,7 @@
 
 use smt_types::credit::Credit;
 use smt_types::payment::Memo;
-use smt_types::{Address, Payment, PaymentId};
+use smt_types::{Address, Payment, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns those of the `candidates` whose request id a later candidate of the same payer has too.
@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// which has no request id.
 pub(crate) fn replaced<'a>(
     candidates: impl Iterator<Item = &'a Credit>,
-    signed: &BTreeMap<PaymentId, Payment>,
+    signed: &BTreeMap<PaymentId, SignedPayment>,
 ) -> BTreeSet<PaymentId> {
     let mut by_payer: BTreeMap<Address, BTreeMap<_, _>> = BTreeMap::new();
     for credit in candidates {
@@ -27,8 +27,8 @@ pub(crate) fn replaced<'a>(
         let mut newest = BTreeMap::new();
         for credit in credits.values() {
             // A forged credit can name the hash of a payment whose other fields it does not have.
-            let known = signed.get(&credit.payment).filter(|it| Credit::of_payment(it) == **credit);
-            let known = known.cloned();
+            let known = signed.get(&credit.payment).map(|signed| signed.payment.clone());
+            let known = known.filter(|payment| Credit::of_payment(payment) == **credit);
             let found =
                 known.or_else(|| newest.values().find_map(|other| with_id_of(other, credit)));
             let Some(payment) = found else { continue };

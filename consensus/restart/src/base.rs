@@ -11,8 +11,8 @@ use crate::evidence::Evidence;
 use crate::export::Export;
 use crate::report::ShardEnd;
 use smt_consensus::{Network, Roster};
-use smt_ledger::ShardLedger;
-use smt_types::genesis::{LastHeader, StartState};
+use smt_ledger::{ShardLedger, history};
+use smt_types::genesis::StartState;
 use smt_types::header::CertifiedHeader;
 use smt_types::{
     Checker, Digest, Epoch, Genesis, ReplicaIndex, Rules, ShardAddress, SnapshotHeader, Succession,
@@ -42,14 +42,29 @@ pub(crate) struct Base<'a> {
     /// The name of the export's file, for errors.
     name: &'a str,
     pub(crate) export: &'a Export,
-    /// The state's header, as the new genesis records it.
-    pub(crate) last: LastHeader,
+    /// Whether the shard has two proven headers of one epoch.
+    pub(crate) is_forked: bool,
     /// Whether the shard has certified later cuts, and lost too many stores to still have them.
     pub(crate) has_lost_cuts: bool,
     /// The exports that the operators could choose instead, including this one.
     candidates: Vec<&'a Named>,
     /// The shard's entry in the restart's report.
     pub(crate) end: ShardEnd,
+}
+
+impl Base<'_> {
+    pub(crate) fn epoch(&self) -> Epoch {
+        self.export.header().epoch
+    }
+
+    pub(crate) fn digest(&self) -> Digest {
+        self.export.header().digest()
+    }
+
+    /// Returns whether the shard has ended with this state, which then has all that was final.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.export.header().is_end() && !self.is_forked
+    }
 }
 
 /// Groups the exports by shard, in shard order. Also collects each shard's hand-overs and certified
@@ -123,7 +138,7 @@ impl<'a> Sources<'a> {
         let signed = self.proven_headers();
         let mut candidates = self.exports.clone();
         candidates.retain(|(_, export)| signed.contains(&point(export.header())));
-        let rank = |header: &SnapshotHeader| (chosen.contains(&header.digest()), point(header));
+        let rank = |it: &SnapshotHeader| (chosen.contains(&it.digest()), it.is_end(), point(it));
         let best = candidates.iter().max_by_key(|(_, export)| rank(export.header()));
         let (name, export) = best.copied().ok_or(RestartError::Unproven(self.shard))?;
         let (epoch, digest) = point(export.header());
@@ -140,6 +155,8 @@ impl<'a> Sources<'a> {
         let decided = self.exports.iter().map(|(_, export)| export.header().epoch).max();
         let doubt = if is_forked {
             Some("it has forked".to_owned())
+        } else if export.header().is_end() {
+            None
         } else if newest > epoch {
             Some(format!("it has certified epoch {newest}, so its last epochs are lost"))
         } else if let Some(decided) = decided.filter(|decided| *decided > epoch) {
@@ -169,14 +186,13 @@ impl<'a> Sources<'a> {
             seats,
             doubt,
         };
-        let last = LastHeader { epoch, digest, is_forked };
-        Ok(Base { name, export, last, has_lost_cuts, candidates, end })
+        Ok(Base { name, export, is_forked, has_lost_cuts, candidates, end })
     }
 
     /// Describes the doubt about a shard, and lists the headers that the operators can choose from.
     /// Returns `None` if there is no doubt or they have already chosen.
     pub(crate) fn undecided(&self, base: &Base<'_>, chosen: &[Digest]) -> Option<String> {
-        let doubt = base.end.doubt.as_ref().filter(|_| !chosen.contains(&base.last.digest))?;
+        let doubt = base.end.doubt.as_ref().filter(|_| !chosen.contains(&base.digest()))?;
         let line = |(name, export): &&Named| {
             format!(
                 "\n    {} is epoch {}, in {name}",
@@ -201,7 +217,8 @@ impl<'a> Sources<'a> {
         let name = base.name;
         // `parts` are the roots and sums behind the header's state root, and `contents` are the
         // accounts and objects themselves. `start_state` recomputes the former from the latter.
-        let (parts, contents) = (base.export.opening.parts, base.export.contents.clone());
+        let (parts, contents) =
+            (base.export.state.opening.parts, base.export.state.contents.clone());
         let ledger = ShardLedger::from_contents(genesis, self.shard, contents, parts.log.position);
         let ledger = ledger.map_err(|error| invalid(name, error))?;
         let (accounts, supply, objects, position) =
@@ -225,7 +242,7 @@ impl<'a> Sources<'a> {
         let all = self
             .exports
             .iter()
-            .map(|(_, other)| &other.opening.certified)
+            .map(|(_, other)| &other.state.opening.certified)
             .chain(self.seen.iter().copied());
         let mut later = all.filter(|certified| certified.header.epoch > export.header().epoch);
         let is_copy = later.any(|certified| {
@@ -240,7 +257,10 @@ impl<'a> Sources<'a> {
     /// its cut.
     fn check_cut(&self, export: &Export) -> Result<(), String> {
         let header = export.header();
-        export.opening.check().map_err(|error| error.to_string())?;
+        export.state.opening.check().map_err(|error| error.to_string())?;
+        if history::commitment(&export.state.history) != export.state.opening.parts.history {
+            return Err("its history is not that of its header".to_owned());
+        }
         if header.rules > Rules::NEWEST {
             return Err(format!(
                 "its state follows rules {}, which need a newer release",
@@ -251,7 +271,7 @@ impl<'a> Sources<'a> {
         // Only the genesis state has no decision. For any other state, the decided cut must have
         // the header's epoch and timestamp.
         let is_decided =
-            export.decision.as_ref().map_or(header == self.genesis_header, |decision| {
+            export.state.decision.as_ref().map_or(header == self.genesis_header, |decision| {
                 (decision.value.epoch, decision.value.dense) == (header.epoch, header.dense)
                     && decision.is_well_formed(committee.quorum())
                     && decision.commits.is_signed(committee, self.checker)
@@ -275,7 +295,7 @@ impl<'a> Sources<'a> {
         let mut proven = BTreeSet::from([point(self.genesis_header)]);
         let mut signers: BTreeMap<_, BTreeSet<ReplicaIndex>> = BTreeMap::new();
         for (_, export) in &self.exports {
-            let CertifiedHeader { header, signatures, .. } = &export.opening.certified;
+            let CertifiedHeader { header, signatures, .. } = &export.state.opening.certified;
             let committee = self.succession.at(header.epoch);
             // A replica signs a header twice: `digest` with ed25519, and `message` for the circuits.
             let (digest, message) = (header.digest(), self.checker.header_message(header));

@@ -11,9 +11,13 @@
 use crate::report::Reason;
 use smt_ledger::Account;
 use smt_types::credit::{Content, Credit};
-use smt_types::{Address, Amount, Genesis, PaymentId, Seq, Slot};
+use smt_types::{Address, Amount, Genesis, PaymentId, Seq, ShardAddress, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+
+/// The most seqs that a payment may skip. Each becomes a void slot in the history, so one forged
+/// receipt could otherwise exhaust the memory.
+const SKIPPED_MAX: u64 = 1 << 20;
 
 /// The strength of the evidence for a payment, weakest first. If two payments have the same payer
 /// and seq, the last cut executes the payment with the stronger evidence.
@@ -53,14 +57,30 @@ pub(crate) struct Books<'a> {
     pub(crate) made: Vec<Credit>,
     /// The seqs of each payer that were skipped to make a later payment.
     pub(crate) skipped: Vec<(Address, Range<u64>)>,
+    /// The credits that each shard's history has to record, apart from its fees.
+    pub(crate) recorded: BTreeMap<ShardAddress, Vec<Credit>>,
+    /// The fees and the price of gas that each shard has collected.
+    pub(crate) fees: BTreeMap<ShardAddress, Amount>,
 }
 
 impl<'a> Books<'a> {
     pub(crate) fn new(genesis: &'a Genesis, early: Vec<Credit>) -> Books<'a> {
         let mut by_id: BTreeMap<_, Vec<_>> = BTreeMap::new();
         early.into_iter().for_each(|credit| by_id.entry(credit.payment).or_default().push(credit));
-        let (accounts, candidates, voided, brought, made, skipped) = Default::default();
-        Books { genesis, accounts, early: by_id, candidates, voided, brought, made, skipped }
+        let (accounts, candidates, voided, brought, made, skipped, recorded, fees) =
+            Default::default();
+        Books {
+            genesis,
+            accounts,
+            early: by_id,
+            candidates,
+            voided,
+            brought,
+            made,
+            skipped,
+            recorded,
+            fees,
+        }
     }
 
     /// Adds the accounts of a base state.
@@ -93,14 +113,20 @@ impl<'a> Books<'a> {
     /// Moves a fee from `payer` to the fee account of the payer's shard in the old network. Does
     /// nothing if that shard has no fee account.
     pub(crate) fn charge(&mut self, payer: Address, fee: Amount) {
-        if let Some(collector) = self.genesis.fee_account(payer.shard(self.genesis.level)) {
+        let shard = payer.shard(self.genesis.level);
+        if let Some(collector) = self.genesis.fee_account(shard) {
             self.debit(payer, fee);
             self.add(collector, fee.0.into());
+            let sum = self.fees.entry(shard).or_default();
+            *sum = sum.checked_add(fee).expect("one cut collects less than all money");
         }
     }
 
     /// Debits the payer for a credit's amount and fee, and delivers the credit.
     pub(crate) fn send(&mut self, credit: Credit) {
+        if credit.payer.is_object() && credit.is_recorded() {
+            self.record(credit.payer, &credit);
+        }
         self.debit(credit.payer, credit.amount);
         self.charge(credit.payer, credit.fee(self.genesis.limits.fee()));
         self.deliver(credit);
@@ -109,9 +135,18 @@ impl<'a> Books<'a> {
     /// Credits the payee, unless its shard has done so already.
     pub(crate) fn deliver(&mut self, credit: Credit) {
         if self.take_early(&credit.payment, |early| *early == credit).is_none() {
+            let level = self.genesis.level;
+            if credit.has_money() && credit.payer.shard(level) != credit.payee.shard(level) {
+                self.record(credit.payee, &credit);
+            }
             self.add(credit.payee, credit.amount.0.into());
             self.brought.extend(Some(credit).filter(|credit| credit.payee.is_object()));
         }
+    }
+
+    /// Adds a credit to the history of the shard of `account`.
+    fn record(&mut self, account: Address, credit: &Credit) {
+        self.recorded.entry(account.shard(self.genesis.level)).or_default().push(credit.clone());
     }
 
     /// Removes and returns the first early credit that has this id and satisfies the predicate.
@@ -148,15 +183,13 @@ impl<'a> Books<'a> {
         refusal.inspect(|refusal| self.debit(refusal.payer, refusal.amount)).is_some()
     }
 
-    /// Adds a user's signed payment, whose seq is unused, to the candidates for the last cut. If the
-    /// payment is a candidate already, it keeps the stronger claim.
+    /// Adds a user's signed payment, whose seq is unused, to the candidates for the last cut.
     pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) {
         let is_early = self.early.get(&payment.payment).is_some_and(|all| all.contains(&payment));
         let claim = if is_early { Claim::Credited } else { claim };
         let rivals =
             self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default();
-        let (known, _) = rivals.entry(payment.payment).or_insert((claim, payment));
-        *known = claim.max(*known);
+        rivals.insert(payment.payment, (claim, payment));
     }
 
     /// Makes the proposed payments in the order of each payer's seqs, as far as they are funded.
@@ -211,8 +244,9 @@ impl<'a> Books<'a> {
 
     /// Returns the strongest candidate at each of a payer's unused seqs, in order.
     fn winners(&self, payer: Address) -> impl Iterator<Item = (Claim, Credit)> {
-        let open = Slot { payer, seq: self.position(&payer).next_seq }..;
-        let own = self.candidates.range(open).take_while(move |(slot, _)| slot.payer == payer);
+        let next = self.position(&payer).next_seq;
+        let end = Seq(next.0.saturating_add(SKIPPED_MAX));
+        let own = self.candidates.range(Slot { payer, seq: next }..Slot { payer, seq: end });
         own.filter_map(|(slot, _)| self.winner(slot))
     }
 
@@ -259,7 +293,7 @@ impl<'a> Books<'a> {
 mod tests {
     use super::*;
     use smt_types::registry::registry_of;
-    use smt_types::{Bounded, Digest, NetworkId, ShardAddress};
+    use smt_types::{Bounded, Digest, NetworkId};
 
     #[test]
     fn a_forged_refusal_cannot_debit_the_key_that_it_names() {

@@ -74,7 +74,7 @@ pub(crate) fn compare(
     let mut ends: BTreeMap<(ShardAddress, ShardAddress), [Channel; 2]> = BTreeMap::new();
     for (Sources { shard, .. }, base) in shards {
         // A link has this shard's ends of both channels with `peer`: its outbox and its cursor.
-        for link in base.export.opening.links.0.iter() {
+        for link in base.export.state.opening.links.0.iter() {
             let [sent, _] = ends.entry((*shard, link.peer)).or_default();
             *sent = link.sent;
             let [_, received] = ends.entry((link.peer, *shard)).or_default();

@@ -50,6 +50,12 @@ pub enum RestartError {
          most one for each shard. Remove it to see them"
     )]
     Header(Digest),
+    /// Both ends of a channel have ended, and the exports lack credits between them.
+    #[error(
+        "no export has the last credits from shard {0} to shard {1}. Add the export of another \
+         store of shard {0}"
+    )]
+    Credits(ShardAddress, ShardAddress),
     /// Money does not add up. The text lists the discrepancies.
     #[error(
         "the exports do not explain all money:{discrepancies}\nMore exports, receipts or archives may \

@@ -49,7 +49,7 @@ impl Evidence {
     ) -> Result<Evidence, HistoryReceiptError> {
         let shard = receipt.header.shard;
         let committee = network.committee(shard).ok_or(HistoryReceiptError::Foreign)?;
-        let payments = vec![receipt.verify_payment(committee, checker)?.payment().clone()];
+        let payments = vec![receipt.verify_payment(&**committee, checker)?.payment().clone()];
         Ok(Evidence { shard, hand_overs: receipt.hand_overs.to_vec(), payments, cut: None })
     }
 

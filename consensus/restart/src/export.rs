@@ -7,8 +7,10 @@
 use crate::error::RestartError;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::{Column, Ledger, Network, Reader, stored};
+use smt_ledger::history::StoredHistory;
 use smt_ledger::snapshot::Opening;
 use smt_ledger::{Contents, ShardLedger, history};
+use smt_trie::History;
 use smt_types::credit::Parcel;
 use smt_types::cut::Decision;
 use smt_types::header::{CertifiedHeader, LinkChanges};
@@ -30,21 +32,13 @@ pub const RECENT_CREDIT_BYTES: usize = 16 << 20;
 /// are at most this many epochs apart.
 const EARLIER_HEADERS: usize = 4_096;
 
-/// The number of recent cuts whose batches are exported too. A payment's receipt can name a later
-/// epoch than the cut that includes the payment, so such a payment could look lost. With these
-/// batches, the restart's report can list it as already made.
-const RECENT_CUTS: u64 = 3;
-
 /// What one store knows about the last state of its shard.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub struct Export {
     /// The replica or follower that the store belonged to.
     pub node: NodeId,
-    /// The header of the newest cut, with the roots and channels that its state hash commits to.
-    /// The header can have fewer signatures than a quorum.
-    pub opening: Opening,
-    /// The decision of that cut; `None` at epoch 0.
-    pub decision: Option<Decision>,
+    /// The state after the newest cut. Its header can have fewer signatures than a quorum.
+    pub state: State,
     /// The newest report that the store's replica has signed. It proves that the store belonged to
     /// a voting member of the committee, and so holds that member's votes.
     pub report: Option<Report>,
@@ -62,36 +56,49 @@ pub struct Export {
     pub parcels: Vec<Parcel>,
     /// The newest headers of other shards.
     pub neighbours: Vec<CertifiedHeader>,
-    /// The accounts and objects at the cut.
-    pub contents: Contents,
     /// The store's newest state with a certified header, if the newest cut's header is not one.
-    pub fallback: Option<Fallback>,
+    pub fallback: Option<State>,
 }
 
-/// An earlier state of an exported store. Its fields are as in [`Export`].
+/// A shard's state after one cut.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
-pub struct Fallback {
-    opening: Opening,
-    decision: Option<Decision>,
-    contents: Contents,
+pub struct State {
+    /// The cut's header, with the roots and channels that its state hash commits to.
+    pub opening: Opening,
+    /// The cut's decision; `None` at epoch 0.
+    pub decision: Option<Decision>,
+    /// The peaks of the shard's history.
+    pub history: History,
+    /// The accounts and objects.
+    pub contents: Contents,
 }
 
-impl Fallback {
+impl State {
+    fn read(store: &dyn Reader, opening: Opening, contents: Contents) -> Option<State> {
+        let epoch = opening.certified.header.epoch;
+        let (decision, history) =
+            (stored::decision(store, epoch), StoredHistory::new(store, epoch).frontier()?);
+        let is_decided = decision.is_some() || epoch == Epoch(0);
+        is_decided.then_some(State { opening, decision, history, contents })
+    }
+
+    /// Returns the log entries that follow the cut in its term.
+    fn later_entries(&self, store: &dyn Reader) -> Vec<Entry> {
+        let term = self.decision.as_ref().map_or(Epoch(0), |cut| cut.value.log.term);
+        let next = self.opening.parts.log.position.saturating_add(1);
+        stored::entries_from(store, term, next).collect()
+    }
+
     /// Undoes the cuts after the store's newest certified header. Returns `None` if there are no
     /// such cuts, or if they are too many or pruned.
-    fn read(store: &dyn Reader, network: &Network, ledger: &ShardLedger) -> Option<Fallback> {
+    fn fallback(store: &dyn Reader, network: &Network, ledger: &ShardLedger) -> Option<State> {
         let mut epochs = (0..=ledger.epoch().0).rev().take(EARLIER_HEADERS).map(Epoch);
         let certified = epochs.find_map(|at| certified_header(store, network, ledger.shard(), at));
         let certified = certified.filter(|found| found.header.epoch < ledger.epoch())?;
         let epoch = certified.header.epoch;
         let (contents, links) = ledger.undo_to(store, epoch)?;
         let opening = Opening { certified, parts: history::stored_parts(store, epoch)?.0, links };
-        let decision = stored::decision(store, epoch);
-        (decision.is_some() || epoch == Epoch(0)).then_some(Fallback {
-            opening,
-            decision,
-            contents,
-        })
+        State::read(store, opening, contents)
     }
 }
 
@@ -113,14 +120,12 @@ impl Export {
             .or_else(|| own_header(store, epoch))
             .ok_or(RestartError::Store(epoch))?;
         let opening = Opening { certified, parts: ledger.parts(), links: ledger.channels() };
-        let (decision, fallback) =
-            (stored::decision(store, epoch), Fallback::read(store, network, &ledger));
-        let mut entries = entries_after(store, &opening, decision.as_ref());
-        let mut oldest = epoch;
-        if let Some(Fallback { opening, decision, .. }) = &fallback {
-            entries.extend(entries_after(store, opening, decision.as_ref()));
-            oldest = opening.certified.header.epoch;
-        }
+        let state =
+            State::read(store, opening, ledger.contents()).ok_or(RestartError::Store(epoch))?;
+        let fallback = State::fallback(store, network, &ledger);
+        let entries = [&state].into_iter().chain(&fallback).flat_map(|it| it.later_entries(store));
+        let entries = entries.collect();
+        let oldest = fallback.as_ref().unwrap_or(&state).opening.certified.header.epoch;
         let earlier = (1..epoch.0)
             .rev()
             .take(EARLIER_HEADERS)
@@ -169,8 +174,7 @@ impl Export {
         }
         Ok(Export {
             node,
-            opening,
-            decision,
+            state,
             // Search backwards from the next epoch, for which the replica may have reported
             // already.
             report: (0..=epoch.0.saturating_add(1))
@@ -186,7 +190,6 @@ impl Export {
             fixed: stored::log_proof(store),
             parcels,
             neighbours,
-            contents: ledger.contents(),
             fallback,
         })
     }
@@ -194,14 +197,13 @@ impl Export {
     /// Returns an export that has only this one's fallback state, if there is one.
     #[must_use]
     pub fn fallen_back(&self) -> Option<Export> {
-        let Fallback { opening, decision, contents } = self.fallback.clone()?;
+        let state = self.fallback.clone()?;
         let mut earlier = self.earlier.clone();
-        earlier.retain(|header| header.epoch < opening.certified.header.epoch);
+        earlier.retain(|header| header.epoch < state.opening.certified.header.epoch);
         let (hand_overs, batches, entries, parcels, neighbours) = Default::default();
         Some(Export {
             node: self.node,
-            opening,
-            decision,
+            state,
             report: None,
             earlier,
             hand_overs,
@@ -210,7 +212,6 @@ impl Export {
             fixed: None,
             parcels,
             neighbours,
-            contents,
             fallback: None,
         })
     }
@@ -224,7 +225,7 @@ impl Export {
     /// Returns the header of the exported state.
     #[must_use]
     pub fn header(&self) -> &SnapshotHeader {
-        &self.opening.certified.header
+        &self.state.opening.certified.header
     }
 }
 
@@ -255,20 +256,14 @@ fn own_header(store: &dyn Reader, epoch: Epoch) -> Option<CertifiedHeader> {
     Some(CertifiedHeader { header: own.header, changes: own.changes, signatures })
 }
 
-/// Returns the log entries that follow a cut in that cut's term.
-fn entries_after(store: &dyn Reader, opening: &Opening, decision: Option<&Decision>) -> Vec<Entry> {
-    let term = decision.map_or(Epoch(0), |cut| cut.value.log.term);
-    stored::entries_from(store, term, opening.parts.log.position.saturating_add(1)).collect()
-}
-
 /// Returns the batches that may still have payments outside any cut, and those of the cuts from
-/// shortly before `oldest` to `newest`, each with its votes.
+/// `oldest` to `newest`, each with its votes.
 fn batches(store: &dyn Reader, oldest: Epoch, newest: Epoch) -> Vec<(Excerpt, Vec<Vote>)> {
     // `Column::Live` lists the batches that the replica had in memory.
     let live = stored::rows(store, Column::Live, &[], &[])
         .filter_map(|(key, _)| key.try_into().ok().map(Digest));
     let mut digests: BTreeSet<Digest> = live.collect();
-    let epochs = oldest.0.saturating_sub(RECENT_CUTS - 1)..=newest.0;
+    let epochs = oldest.0..=newest.0;
     for cut in epochs.filter_map(|epoch| stored::decision(store, Epoch(epoch))) {
         digests.extend(cut.value.bits.iter().map(|bits| bits.header));
     }

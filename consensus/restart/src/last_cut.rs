@@ -6,7 +6,8 @@
 //! 1. Choose each shard's *base state* among the exports. Any later cuts of that shard are *lost*.
 //! 2. Deliver the credits that were in flight between the base states.
 //! 3. Run the fixed log entries that follow each base state.
-//! 4. Make the signed and certified payments that are not in the base states.
+//! 4. Make the signed and certified payments that are not in the base states. A shard that has
+//!    *ended* has all that was final in its base state, so it needs neither this step nor step 3.
 //! 5. Check that the balances add up to the old supply. Money that the exports do not account for
 //!    is a *discrepancy*, which the operators must settle by adjusting balances.
 
@@ -17,17 +18,19 @@ use crate::channels::{self, Differences};
 use crate::error::RestartError;
 use crate::evidence::Evidence;
 use crate::export::Export;
-use crate::report::{LeftOut, Reason, Report, Skipped, Transfer};
+use crate::last_epoch::Draft;
+use crate::report::{LeftOut, Reason, Report, Transfer};
 use crate::settle::Discrepancies;
 use smt_consensus::Network;
 use smt_ledger::Account;
+use smt_ledger::history::{Body, RanEntry};
 use smt_ledger::objects::{Stopped, registry_of};
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::credit::Credit;
-use smt_types::genesis::LastHeader;
 use smt_types::log::Entry;
+use smt_types::proof::RanOperation;
 use smt_types::{
-    Address, Amount, Checker, Digest, Genesis, Payment, PaymentId, ReplicaKeys, Rules,
+    Address, Amount, Checker, Digest, Epoch, Genesis, PaymentId, ReplicaKeys, Rules, Seq,
     ShardAddress, SignedPayment, Slot,
 };
 use std::collections::BTreeMap;
@@ -76,7 +79,8 @@ pub struct LastCut {
     pub waiting: Vec<Credit>,
     /// The entries that the cut has run, each with its shard.
     pub entries: Vec<(ShardAddress, Entry)>,
-    pub(crate) last_headers: Vec<LastHeader>,
+    /// The last epoch of each shard, in shard order.
+    pub(crate) drafts: Vec<Draft>,
     /// The highest rules that any shard has followed.
     pub(crate) rules: Rules,
     /// Every key that has ever held a seat in the old network.
@@ -100,12 +104,8 @@ impl LastCut {
             let base = sources.choose(&choices.headers)?;
             shards.push((sources, base));
         }
-        let last_headers: Vec<LastHeader> = shards.iter().map(|(_, base)| base.last).collect();
-        if let Some(unused) = choices
-            .headers
-            .iter()
-            .find(|digest| last_headers.iter().all(|last| last.digest != **digest))
-        {
+        let is_unused = |digest: &&Digest| shards.iter().all(|(_, base)| base.digest() != **digest);
+        if let Some(unused) = choices.headers.iter().find(is_unused) {
             return Err(RestartError::Header(*unused));
         }
         // Describe each shard whose last header is in doubt and has not been chosen by the
@@ -121,11 +121,19 @@ impl LastCut {
         // received although the sender's base state has not sent them.
         let Differences { in_flight, early, unexplained } =
             channels::compare(&shards, exports, network.routes);
+        let has_ended =
+            |shard| shards.iter().any(|(of, base)| of.shard == shard && base.has_ended());
+        if let Some(gap) =
+            unexplained.iter().find(|gap| has_ended(gap.source) && has_ended(gap.destination))
+        {
+            return Err(RestartError::Credits(gap.source, gap.destination));
+        }
         let mut cut = Cut {
             inputs,
             books: Books::new(genesis, early),
             signed: BTreeMap::new(),
             entries: Vec::new(),
+            bodies: BTreeMap::new(),
             report: Report {
                 continues: genesis_hash.to_hex(),
                 delivered: in_flight.len(),
@@ -133,16 +141,19 @@ impl LastCut {
             },
         };
         // Load the accounts of all base states, and credit the money in flight.
-        shards.iter().for_each(|(_, base)| cut.books.open(&base.export.contents.accounts));
+        shards.iter().for_each(|(_, base)| cut.books.open(&base.export.state.contents.accounts));
         in_flight.into_iter().for_each(|credit| cut.books.deliver(credit));
 
         // `stopped` holds one shard's objects. `waiting` collects the messages and replies that
         // they have not run yet, which the new network will deliver.
         let (mut objects, mut waiting) = (BTreeMap::new(), Vec::new());
         for (sources, base) in &shards {
-            let mut stopped = cut.run_entries(sources, base)?;
+            let mut stopped = Stopped::new(&sources.open(base, genesis)?, base.export.header());
+            if !base.has_ended() {
+                cut.run_entries(sources, base, &mut stopped);
+                cut.make_candidates(sources, base, &stopped);
+            }
             waiting.append(&mut stopped.take_waiting());
-            cut.make_candidates(sources, base, &stopped);
             objects.insert(sources.shard, stopped);
             cut.report.shards.push(base.end.clone());
         }
@@ -151,15 +162,12 @@ impl LastCut {
         waiting.append(&mut cut.books.brought);
         // Drop the messages that were already refused and refunded in a lost cut.
         waiting.retain(|credit| credit.is_reply() || !cut.books.reclaim_if_refused(credit));
-        // An object may have sent a message in a lost cut, and the receiver's state may still have
-        // it. The sender's state no longer knows that the message's number is used, so skip that
-        // number. If the number were reused, the reply could be mistaken for the reply to the new
-        // message.
-        let is_between_objects = |credit: &&Credit| {
-            credit.payer.is_object() && credit.payee.is_object() && !credit.is_reply()
-        };
+        // An object may have sent a message or a payment in a lost cut, and the receiver's state
+        // may still have it. The sender's state no longer knows that its number is used, so skip
+        // that number. Otherwise two credits would have one id, and their replies too.
+        let is_of_object = |credit: &&Credit| credit.payer.is_object() && !credit.is_reply();
         // `uncovered` yields the early credits that this cut has not sent again.
-        for message in cut.books.uncovered().filter(is_between_objects) {
+        for message in cut.books.uncovered().filter(is_of_object) {
             let sender = objects.get_mut(&message.payer.shard(genesis.level));
             sender
                 .into_iter()
@@ -177,8 +185,11 @@ impl LastCut {
             found.check(choices.adjustments.as_ref())?;
         }
         cut.report.discrepancies = found.for_report();
-        for ((shard, stopped), (_, base)) in objects.iter_mut().zip(&shards) {
-            cut.record_ids(*shard, base, stopped);
+        let mut drafts = Vec::new();
+        for (stopped, (_, base)) in objects.values_mut().zip(&shards) {
+            let body = cut.take_body(base);
+            cut.record_ids(base, &body, stopped);
+            drafts.push(Draft::new(genesis, &base.export.state, body));
         }
         let accounts = cut.adjust(choices)?;
 
@@ -191,7 +202,7 @@ impl LastCut {
             accounts,
             objects,
             waiting,
-            last_headers,
+            drafts,
             rules: shards
                 .iter()
                 .map(|(_, base)| base.export.header().rules)
@@ -199,6 +210,11 @@ impl LastCut {
                 .unwrap_or(genesis.rules),
             served: committees.flat_map(|committee| committee.members().to_vec()).collect(),
         })
+    }
+
+    /// Returns what the cut has decided in each shard, in shard order, apart from adjustments.
+    pub fn bodies(&self) -> impl Iterator<Item = &Body> {
+        self.drafts.iter().map(|draft| &draft.body)
     }
 }
 
@@ -208,54 +224,51 @@ struct Cut<'a> {
     /// The accounts of all shards, and the payments that are candidates for this cut.
     books: Books<'a>,
     /// The signed payments at unused seqs, whether or not they are made.
-    signed: BTreeMap<PaymentId, Payment>,
+    signed: BTreeMap<PaymentId, SignedPayment>,
     report: Report,
     entries: Vec<(ShardAddress, Entry)>,
+    /// The payments, void slots and entries of each shard.
+    bodies: BTreeMap<ShardAddress, Body>,
 }
 
 impl Cut<'_> {
-    /// Loads a shard's base state and runs the fixed log entries that follow it. Applies their gas
-    /// fees and outgoing credits to the accounts, and returns the shard's objects.
-    fn run_entries(
-        &mut self,
-        sources: &Sources<'_>,
-        base: &Base<'_>,
-    ) -> Result<Stopped, RestartError> {
-        let mut stopped =
-            Stopped::new(&sources.open(base, self.inputs.genesis)?, base.export.header());
+    /// Runs the fixed log entries that follow a shard's base state on its objects, and applies
+    /// their gas fees and outgoing credits to the accounts.
+    fn run_entries(&mut self, sources: &Sources<'_>, base: &Base<'_>, stopped: &mut Stopped) {
         for entry in sources.fixed_entries(base) {
             self.entries.push((sources.shard, entry.clone()));
-            let (operations, gas_fees) = stopped.run(entry);
+            let ((operations, gas_fees), mut outcomes) = (stopped.run(entry), Vec::new());
             // The registry holds the money with which gas was bought, so it pays the fee account.
             self.books.charge(registry_of(sources.shard), gas_fees);
             for ran in operations {
-                self.report.operations.push(ran.id.to_string());
+                outcomes.push(RanOperation::new(
+                    ran.id,
+                    ran.ordinal,
+                    &ran.outcome,
+                    &ran.notes.events,
+                ));
                 ran.notes.sent.into_iter().for_each(|credit| self.books.send(credit));
             }
+            let (header, items) = (entry.signed.header.clone(), entry.items.to_vec());
+            let body = self.bodies.entry(sources.shard).or_default();
+            body.entries.push(RanEntry { header, items, outcomes });
         }
-        Ok(stopped)
     }
 
     /// Proposes a shard's payments that its payers have signed, and that have a quorum's votes, a
     /// receipt or an archived cut. Lists those in the report that cannot be candidates.
     fn make_candidates(&mut self, sources: &Sources<'_>, base: &Base<'_>, stopped: &Stopped) {
         let mut open = Vec::new();
-        for (id, (SignedPayment { payment, signature }, claim)) in claims(sources, base) {
+        for (id, (signed @ SignedPayment { payment, signature }, claim)) in claims(sources, base) {
             let credit = Credit::of_payment(payment);
-            if payment.seq >= self.books.position(&credit.payer).next_seq {
-                // Votes do not prove that the payer has signed, if too many seats were dishonest.
-                if sources.shard.contains(&credit.payer)
-                    && payment.network == self.inputs.genesis.network
-                    && self.inputs.checker.check(&payment.payer, &id.0, signature)
-                {
-                    self.signed.insert(id, payment.clone());
-                    open.push((credit, claim, payment.request));
-                }
-            } else if !base.last.is_forked {
-                self.report.settled.insert(id.0.to_hex());
-            } else if claim > Claim::Certified {
-                // After a fork, a conflicting payment could have used the seq instead.
-                self.report.uncertain.push(Transfer::of(payment, self.inputs.genesis.hrp()));
+            // Votes do not prove that the payer has signed, if too many seats were dishonest.
+            if payment.seq >= self.books.position(&credit.payer).next_seq
+                && sources.shard.contains(&credit.payer)
+                && payment.network == self.inputs.genesis.network
+                && self.inputs.checker.check(&payment.payer, &id.0, signature)
+            {
+                self.signed.insert(id, signed.clone());
+                open.push((credit, claim, payment.request));
             }
         }
 
@@ -270,8 +283,7 @@ impl Cut<'_> {
             let is_replaced = by_signed.contains(&credit.payment)
                 || (claim == Claim::Certified && by_credit.contains(&credit.payment));
             // The side of a fork that goes on may have paid the same id at another seq.
-            if is_replaced || (base.last.is_forked && stopped.may_have_used(&credit.payer, request))
-            {
+            if is_replaced || (base.is_forked && stopped.may_have_used(&credit.payer, request)) {
                 self.books.voided.insert(Slot { payer: credit.payer, seq: credit.seq });
                 self.leave_out(&credit, Reason::IdUsed);
             } else {
@@ -280,37 +292,46 @@ impl Cut<'_> {
         }
     }
 
-    /// Executes the candidates of all shards, and records the result for each in the report.
+    /// Executes the candidates of all shards, and lists those in the report that are left out.
     fn make_payments(&mut self) {
         for (credit, reason) in self.books.make_payments() {
             self.leave_out(&credit, reason);
         }
-        let hrp = self.inputs.genesis.hrp();
-        self.report.payments = self.made().map(|payment| Transfer::of(payment, hrp)).collect();
-        for (payer, seqs) in &self.books.skipped {
-            self.report.skipped.push(Skipped {
-                payer: payer.to_bech32(hrp),
-                first: seqs.start,
-                last: seqs.end.saturating_sub(1),
-            });
+        let level = self.inputs.genesis.level;
+        for made in &self.books.made {
+            let body = self.bodies.entry(made.payer.shard(level)).or_default();
+            body.payments.extend(self.signed.get(&made.payment).cloned());
+        }
+        for (payer, seqs) in self.books.skipped.iter().cloned() {
+            let body = self.bodies.entry(payer.shard(level)).or_default();
+            body.voids.extend(seqs.map(|seq| Slot { payer, seq: Seq(seq) }));
         }
     }
 
     fn leave_out(&mut self, credit: &Credit, reason: Reason) {
-        let (payment, hrp) = (self.signed.get(&credit.payment), self.inputs.genesis.hrp());
-        let entry = payment.map(|payment| LeftOut { payment: Transfer::of(payment, hrp), reason });
+        let (signed, hrp) = (self.signed.get(&credit.payment), self.inputs.genesis.hrp());
+        let entry = signed.map(|it| LeftOut { payment: Transfer::of(&it.payment, hrp), reason });
         self.report.left_out.extend(entry);
     }
 
-    /// Returns the payments that this cut has made.
-    fn made(&self) -> impl Iterator<Item = &Payment> {
-        self.books.made.iter().filter_map(|credit| self.signed.get(&credit.payment))
+    /// Returns what this cut has decided in the shard of `base`.
+    fn take_body(&mut self, base: &Base<'_>) -> Body {
+        let (genesis, shard) = (self.inputs.genesis, base.export.header().shard);
+        let mut body = self.bodies.remove(&shard).unwrap_or_default();
+        body.payments.sort_by_cached_key(|signed| signed.payment.slot());
+        body.voids.sort();
+        body.credits = self.books.recorded.remove(&shard).unwrap_or_default();
+        let epoch = Epoch(base.epoch().0.saturating_add(1));
+        let fees = self.books.fees.remove(&shard).filter(|sum| *sum != Amount::ZERO);
+        let fees = genesis.fee_account(shard).zip(fees);
+        body.credits.extend(fees.map(|(to, sum)| Credit::of_fees(genesis.network, to, epoch, sum)));
+        body
     }
 
     /// Makes the new network refuse the request ids that a shard has used after its base state.
-    fn record_ids(&self, shard: ShardAddress, base: &Base<'_>, stopped: &mut Stopped) {
-        let used = self.made().map(|made| (made.used_id(), made.payer.address(), made.id()));
-        stopped.record_ids(used.filter(|(_, payer, _)| shard.contains(payer)));
+    fn record_ids(&self, base: &Base<'_>, body: &Body, stopped: &mut Stopped) {
+        let made = body.payments.iter().map(|signed| &signed.payment);
+        stopped.record_ids(made.map(|made| (made.used_id(), made.payer.address(), made.id())));
         // A discrepancy may be a lost payment, whose credit does not name its request id. That id is
         // dated before the header that proves the credit, unless its payer's clock was ahead.
         if base.end.doubt.is_some() && !self.report.discrepancies.is_empty() {
@@ -343,12 +364,10 @@ fn claims<'a>(
     sources: &'a Sources<'_>,
     base: &Base<'_>,
 ) -> BTreeMap<PaymentId, (&'a SignedPayment, Claim)> {
-    let epoch = base.last.epoch;
-    let (kept, lost): (Vec<_>, Vec<_>) =
-        sources.decided().into_iter().partition(|(_, cut)| *cut <= epoch);
-    let certified = sources.certified(base).into_iter().chain(kept.into_iter().map(|it| it.0));
+    let epoch = base.epoch();
+    let certified = sources.certified(base).into_iter();
     let evidence = sources.evidence.iter().filter(|it| it.is_after(epoch, &sources.succession));
-    let finals = evidence.flat_map(|it| &it.payments).chain(lost.into_iter().map(|it| it.0));
+    let finals = evidence.flat_map(|it| &it.payments).chain(sources.decided_after(epoch));
     // The stronger claims come last, and replace the others.
     let all = certified.map(|it| (it, Claim::Certified)).chain(finals.map(|it| (it, Claim::Final)));
     let mut claims = BTreeMap::new();

@@ -8,8 +8,9 @@
 //!
 //! An *export* is the data that is extracted from one stopped replica's store. For each shard, the
 //! state in one export is chosen as the *base state*. The *last cut* then completes the payments,
-//! operations and credits that were still in progress, in all shards at once. Its result is divided
-//! into the *start states* of the new network's shards.
+//! operations and credits that were still in progress, in all shards at once. It becomes the
+//! *last epoch* of each old shard's history (`last_epoch`), and its result is divided into the
+//! *start states* of the new network's shards.
 //!
 //! The result depends only on the content of the exports, so anyone can repeat the computation and
 //! compare the genesis hash. Money is never created or dropped silently: the [`Report`] lists what
@@ -25,6 +26,7 @@ mod error;
 mod evidence;
 mod export;
 mod last_cut;
+mod last_epoch;
 pub mod report;
 mod settle;
 mod start;
@@ -32,7 +34,8 @@ mod tail;
 
 pub use error::RestartError;
 pub use evidence::Evidence;
-pub use export::{Export, Fallback, RECENT_CREDIT_BYTES};
+pub use export::{Export, RECENT_CREDIT_BYTES, State};
 pub use last_cut::{Choices, Inputs, LastCut};
+pub use last_epoch::LastEpoch;
 pub use report::Report;
-pub use start::POSITION_GAP;
+pub use start::{POSITION_GAP, Start};

@@ -1,15 +1,16 @@
 //! The report of a restart, `restart.json`, from which operators and users learn what was carried
-//! over from the old network and what is lost. The new genesis contains the report's hash.
+//! over from the old network and what is lost. What the restart itself has done is in the old
+//! shards' last epochs instead.
 //!
 //! A restart works from *exports*, the data extracted from the stopped replicas' stores. It chooses
-//! a *last header* for each shard. It then executes one *last cut* for all shards, which completes
+//! a *base state* for each shard. It then executes one *last cut* for all shards, which completes
 //! the payments and operations that were still in progress.
 //!
 //! Addresses have the old network's prefix. Amounts are decimal strings, as in JSON-RPC.
 
 use serde::{Deserialize, Serialize};
+use smt_types::Payment;
 use smt_types::address::Hrp;
-use smt_types::{Digest, Payment};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a restart has done.
@@ -17,29 +18,12 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Report {
     /// The genesis hash of the old network.
     pub continues: String,
-    /// The last header of each old shard.
+    /// The base state of each old shard.
     pub shards: Vec<ShardEnd>,
     /// The number of credits that were on their way between shards, and have been delivered.
     pub delivered: usize,
-    /// The payments that the last cut has made on top of the shards' last headers.
-    pub payments: Vec<Transfer>,
-    /// The ids of recent certified payments that the last cut has not made, because their seqs were
-    /// already used in the shards' last headers.
-    ///
-    /// A payment's receipt can name a later epoch than the cut that includes it. Without this list,
-    /// such a payment could appear to be lost.
-    pub settled: BTreeSet<String>,
     /// The payments that were certified or final, and have not been made.
     pub left_out: Vec<LeftOut>,
-    /// The final payments of a forked shard that may or may not have been made. Their seqs are used
-    /// on the side of the fork that the operators chose, either by these payments or by conflicting
-    /// payments. Only that side's archive can tell which.
-    pub uncertain: Vec<Transfer>,
-    /// The seqs whose payments are lost. They were skipped because a later payment of the same
-    /// payer was final.
-    pub skipped: Vec<Skipped>,
-    /// The ids of the operations that the last cut has run on top of the shards' last headers.
-    pub operations: Vec<String>,
     /// The money that the exports do not explain.
     pub discrepancies: Vec<Discrepancy>,
     /// The balance changes with which the operators have settled the discrepancies, by address.
@@ -51,9 +35,9 @@ pub struct Report {
 pub struct ShardEnd {
     /// The shard.
     pub shard: String,
-    /// The epoch of the shard's last header.
+    /// The epoch of the shard's base state.
     pub epoch: u64,
-    /// The digest of that header.
+    /// The digest of its header.
     pub header: String,
     /// The seats whose own stores were exported.
     pub seats: BTreeSet<u8>,
@@ -105,17 +89,6 @@ pub enum Reason {
     IdUsed,
 }
 
-/// A range of one payer's seqs that were skipped because their payments are lost or void.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Skipped {
-    /// The payer's address.
-    pub payer: String,
-    /// The first skipped seq.
-    pub first: u64,
-    /// The last skipped seq.
-    pub last: u64,
-}
-
 /// Money that the exports do not explain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Discrepancy {
@@ -130,12 +103,6 @@ impl Report {
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("texts and numbers have a JSON form") + "\n"
-    }
-
-    /// Hashes the content of `restart.json`, for the new genesis.
-    #[must_use]
-    pub fn digest(json: &[u8]) -> Digest {
-        Digest(blake3::hash(json).into())
     }
 }
 

@@ -11,7 +11,7 @@ use crate::channels::Unexplained;
 use crate::error::RestartError;
 use crate::report::Discrepancy;
 use smt_types::credit::Credit;
-use smt_types::{Address, Amount, Genesis, Payment, PaymentId, ShardAddress};
+use smt_types::{Address, Amount, Genesis, PaymentId, ShardAddress, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of discrepancies that an error lists.
@@ -32,7 +32,7 @@ impl<'a> Discrepancies<'a> {
     /// `losers` are the shards that have evidently lost cuts.
     pub(crate) fn find(
         books: &Books<'a>,
-        signed: &BTreeMap<PaymentId, Payment>,
+        signed: &BTreeMap<PaymentId, SignedPayment>,
         channels: &[Unexplained],
         losers: &BTreeSet<ShardAddress>,
         supply: Amount,
@@ -47,7 +47,9 @@ impl<'a> Discrepancies<'a> {
             let is_lost =
                 losers.contains(&credit.payer.shard(genesis.level)) && !books.has_used_seq(credit);
             let cause =
-                if signed.get(&credit.payment).map(Credit::of_payment).as_ref() == Some(credit) {
+                if signed.get(&credit.payment).map(|it| Credit::of_payment(&it.payment)).as_ref()
+                    == Some(credit)
+                {
                     "but that payment is unfunded, contested or may repeat a request id"
                 } else if is_lost {
                     found.propose(credit, books.position(&credit.payer).balance);

@@ -6,10 +6,10 @@
 
 use crate::error::RestartError;
 use crate::last_cut::LastCut;
-use crate::report::Report;
+use crate::last_epoch::LastEpoch;
 use smt_ledger::objects::{Inheritance, registry_of};
 use smt_ledger::{Account, Contents, ShardLedger};
-use smt_types::genesis::{Ancestor, Predecessor};
+use smt_types::genesis::{Ancestor, LastHeader, Predecessor};
 use smt_types::{Address, Amount, Bounded, Genesis, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +20,15 @@ use std::collections::{BTreeMap, BTreeSet};
 /// addresses. If the new network reused their ordinals, a stranger could create an object at such
 /// an address and collect the money.
 pub const POSITION_GAP: u64 = 1 << 32;
+
+/// What a restarted network starts from, beside its genesis.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Start {
+    /// The accounts and objects of each new shard, in shard order.
+    pub states: Vec<Contents>,
+    /// The last epoch of each old shard, in shard order.
+    pub last_epochs: Vec<LastEpoch>,
+}
 
 fn refused(why: impl Into<String>) -> RestartError {
     RestartError::Successor(why.into())
@@ -32,18 +41,15 @@ impl LastCut {
         &self.genesis
     }
 
-    /// Turns `genesis` into a continuation of the old network, and returns it with the initial
-    /// accounts and objects of each shard. The caller sets the new network's id afterwards.
+    /// Turns `genesis` into a continuation of the old network, and returns it with what its
+    /// nodes start from. The caller sets the new network's id afterwards.
     ///
     /// Any balances that `genesis` lists are added to the old ones, which only a development copy
     /// may do.
     ///
     /// # Errors
     /// [`RestartError::Successor`] if the new network cannot take the state over.
-    pub fn continue_in(
-        &self,
-        mut genesis: Genesis,
-    ) -> Result<(Genesis, Vec<Contents>), RestartError> {
+    pub fn continue_in(&self, mut genesis: Genesis) -> Result<(Genesis, Start), RestartError> {
         self.check_successor(&genesis)?;
         let (old, level) = (&self.genesis, genesis.level);
         genesis.rules = genesis.rules.max(self.rules);
@@ -74,6 +80,7 @@ impl LastCut {
                 inheritances.push((inheritance, stopped.position().saturating_add(POSITION_GAP)));
             }
         }
+        let last_epochs = self.last_epochs(&mut accounts)?;
         // `kept_at` drops the empty accounts of objects. The rest are in address order, like the
         // shards, so each shard takes its accounts from the front.
         let kept = accounts
@@ -90,7 +97,18 @@ impl LastCut {
             states.push(contents);
         }
 
-        let parent = Ancestor { network: old.network, genesis_hash: self.genesis_hash };
+        let last_headers = last_epochs.iter().map(|LastEpoch { header, .. }| LastHeader {
+            epoch: header.epoch,
+            digest: header.digest(),
+            time_us: header.dense.time_us,
+        });
+        let parent = Ancestor {
+            network: old.network,
+            genesis_hash: self.genesis_hash,
+            fee: old.limits.fee(),
+            level: old.level,
+            last_headers: Bounded::truncated(last_headers.collect()),
+        };
         let ancestors = Bounded::new([&[parent], old.ancestors()].concat());
         // A development copy never takes the shielded pool over, because private transfers made in
         // the copy would also be valid in the original.
@@ -101,11 +119,34 @@ impl LastCut {
         genesis.predecessor = Some(Box::new(Predecessor {
             ancestors: ancestors.map_err(|_| refused("it has been restarted too often"))?,
             starts: Bounded::truncated(starts),
-            last_headers: Bounded::truncated(self.last_headers.clone()),
-            report: Report::digest(self.report.to_json().as_bytes()),
             pool: has_pool.then(|| old.pool_origin(self.genesis_hash)),
         }));
-        Ok((genesis, states))
+        Ok((genesis, Start { states, last_epochs }))
+    }
+
+    /// Completes the last epoch of each old shard, so that together they lead to `accounts`.
+    fn last_epochs(
+        &self,
+        accounts: &mut BTreeMap<Address, Account>,
+    ) -> Result<Vec<LastEpoch>, RestartError> {
+        let old = &self.genesis;
+        let mut by_shard: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+        for (address, account) in std::mem::take(accounts) {
+            by_shard.entry(address.shard(old.level)).or_default().insert(address, account);
+        }
+        // A shard that died early gets its credits at about the time when the network stopped. The
+        // median keeps one forged time from moving the dates of all shards.
+        let mut times = Vec::from_iter(self.drafts.iter().map(|draft| draft.newest_us(old)));
+        times.sort_unstable();
+        let stopped_us = times.get(times.len() / 2).copied().unwrap_or(0);
+        let mut epochs = Vec::new();
+        for (shard, draft) in ShardAddress::all(old.level).zip(&self.drafts) {
+            let mut own = by_shard.remove(&shard).unwrap_or_default();
+            let time_us = draft.newest_us(old).max(stopped_us).saturating_add(1);
+            epochs.push(draft.finish(old, &mut own, time_us)?);
+            accounts.extend(own);
+        }
+        Ok(epochs)
     }
 
     /// Checks that the genesis `new` may continue the old network. It must not create money, make

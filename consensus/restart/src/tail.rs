@@ -19,7 +19,7 @@ impl Sources<'_> {
     pub(crate) fn certified(&self, base: &Base<'_>) -> Vec<&SignedPayment> {
         // The certificates of a committee stop counting once it has been replaced. So consider only
         // the committee in office right after the base state, and later ones.
-        let open = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1))).since();
+        let open = self.succession.at(Epoch(base.epoch().0.saturating_add(1))).since();
         let committee_of = |batch: &Excerpt| {
             let mut committees =
                 self.succession.committees().filter(|committee| committee.since() >= open);
@@ -59,22 +59,22 @@ impl Sources<'_> {
         payments
     }
 
-    /// Returns the payments of the exports' newest cuts, each with its cut's epoch. A replica can
+    /// Returns the payments of the exports' newest cuts that are later than `epoch`. A replica can
     /// execute a cut without having the votes for its payments.
-    pub(crate) fn decided(&self) -> Vec<(&SignedPayment, Epoch)> {
+    pub(crate) fn decided_after(&self, epoch: Epoch) -> Vec<&SignedPayment> {
         let mut excerpts: BTreeMap<Digest, Vec<&Excerpt>> = BTreeMap::new();
         for (batch, _) in self.exports.iter().flat_map(|(_, export)| &export.batches) {
             excerpts.entry(batch.header.digest()).or_default().push(batch);
         }
         let mut payments = Vec::new();
         // `Sources::choose` has verified the decisions.
-        for cut in self.exports.iter().filter_map(|(_, export)| export.decision.as_ref()) {
+        let cuts = self.exports.iter().filter_map(|(_, export)| export.state.decision.as_ref());
+        for cut in cuts.filter(|cut| cut.value.epoch > epoch) {
             for named in cut.value.bits.iter() {
                 let mut parts = excerpts.get(&named.header).cloned().unwrap_or_default();
                 parts.retain(|excerpt| excerpt.is_consistent());
                 let payment = |index| parts.iter().find_map(|excerpt| excerpt.payment(index));
-                let found = named.bits.iter().filter_map(payment);
-                payments.extend(found.map(|signed| (signed, cut.value.epoch)));
+                payments.extend(named.bits.iter().filter_map(payment));
             }
         }
         payments
@@ -84,9 +84,9 @@ impl Sources<'_> {
     /// other entry can have become final in their place. All final entries are fixed. The list ends
     /// before any entry that depends on a cut after the base state.
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {
-        let committee = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1)));
+        let committee = self.succession.at(Epoch(base.epoch().0.saturating_add(1)));
         // `head` names the sequencer and the term after the base state's cut.
-        let decided = base.export.decision.as_ref().map(|decision| decision.value.log);
+        let decided = base.export.state.decision.as_ref().map(|decision| decision.value.log);
         let head = decided.unwrap_or_else(|| LogHead::first(committee));
         let is_authorised = |signed: &SignedOperation| {
             self.checker.check(
@@ -134,10 +134,10 @@ impl Sources<'_> {
         }
         // Follow the chain from the base state for as long as exactly one fixed entry comes next.
         // Two such entries would be a fork.
-        let (mut end, mut chain) = (base.export.opening.parts.log, Vec::new());
+        let (mut end, mut chain) = (base.export.state.opening.parts.log, Vec::new());
         while let Some([entry]) =
             successors.get(&(end.position.saturating_add(1), end.entry)).map(Vec::as_slice)
-            && !entry.needs_cut_after(base.last.epoch)
+            && !entry.needs_cut_after(base.epoch())
         {
             (end.position, end.entry) =
                 (entry.signed.header.position, entry.signed.header.digest());

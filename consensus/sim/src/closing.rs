@@ -1,5 +1,5 @@
-//! A change of committee, rules or budgets under every schedule with one trouble or two: bounded
-//! model checking of the real replicas.
+//! A change of committee, rules or budgets, or a shard's end, under every schedule with one trouble
+//! or two: bounded model checking of the real replicas.
 //!
 //! **A scene** is a network whose first shard is about to announce a change. Owners pay meanwhile,
 //! one of them twice at one slot, and a caller calls an object. Time goes in *hops*: all messages
@@ -17,7 +17,7 @@ use crate::watch::{Broken, Check, Watch};
 use smt_consensus::replica::Voting;
 use smt_ledger::objects::built_in;
 use smt_types::{
-    Budgets, Epoch, Reconfiguration, Rules, ShardAddress, SignedOperation, SignedPayment,
+    Budgets, Digest, Epoch, Reconfiguration, Rules, ShardAddress, SignedOperation, SignedPayment,
 };
 use std::sync::Arc;
 
@@ -159,6 +159,13 @@ impl Trial {
         if made != changes {
             return Some(format!("{made} of {changes} changes are made"));
         }
+        if places.iter().filter_map(|at| at.replica.as_ref()).any(|it| it.has_ended()) {
+            // What is in no cut by now stays unpaid, and the invariants show that it was not final.
+            places.iter().for_each(|at| watch.receipts(&at.store));
+            let late =
+                places.iter().position(|at| at.replica.as_ref().is_some_and(|it| !it.has_ended()));
+            return late.map(|node| format!("machine {node} has not ended")).or(watch.seats.open());
+        }
         for (node, at) in places.iter().enumerate() {
             let Some(replica) = &at.replica else { continue };
             watch.receipts(&at.store);
@@ -207,6 +214,8 @@ enum Change {
     /// The budgets fall to the lowest that are allowed. A replica that ran one entry by the wrong
     /// ones would get another state.
     Budgets,
+    /// The shard ends for a restart.
+    End,
 }
 
 /// A network, and what changes in its first shard. Replica 0 is the sequencer; replicas 1 and 2
@@ -223,7 +232,7 @@ pub struct Scene {
 }
 
 /// All scenes. In those of nine, each replica that runs is needed.
-pub const SCENES: [Scene; 9] = [
+pub const SCENES: [Scene; 11] = [
     Scene { name: "wiped", level: 0, replicas: 3, dead: 0, change: Change::Wiped(2) },
     Scene { name: "sequencer", level: 0, replicas: 3, dead: 0, change: Change::Wiped(0) },
     Scene { name: "rotated", level: 0, replicas: 3, dead: 0, change: Change::Rotated(0) },
@@ -233,6 +242,8 @@ pub const SCENES: [Scene; 9] = [
     Scene { name: "nine-rotated", level: 0, replicas: 9, dead: 2, change: Change::Rotated(0) },
     Scene { name: "drill", level: 0, replicas: 3, dead: 0, change: Change::Rules },
     Scene { name: "budgets", level: 0, replicas: 3, dead: 0, change: Change::Budgets },
+    Scene { name: "end", level: 0, replicas: 3, dead: 0, change: Change::End },
+    Scene { name: "four-end", level: 0, replicas: 4, dead: 0, change: Change::End },
 ];
 
 /// What goes wrong in a hop. Messages are counted in the order in which they arrive.
@@ -284,6 +295,7 @@ impl Scene {
         let change = match self.change {
             Change::Wiped(old) | Change::Moved(old) => lab.newcomer(old).1,
             Change::Rotated(node) => lab.rotate(node, 1_000),
+            Change::End => Reconfiguration::End(Digest([7; 32])),
             Change::Rules => Reconfiguration::Rules(Rules::DRILL),
             Change::Budgets => Reconfiguration::Budgets(Budgets {
                 number: 1,
@@ -343,11 +355,17 @@ impl Play {
         Play { trial, hop: self.hop, lasting: self.lasting.clone() }
     }
 
-    /// Whether the first cut after the change is agreed.
+    /// Whether the first cut after the change is agreed, or all replicas have ended.
     fn is_through(&mut self) -> bool {
         let shard = self.trial.lab.shape.shards[0];
         let watch = self.trial.watch();
         watch.seats.changed_with.is_some_and(|epoch| watch.model.epoch(shard) > epoch)
+            || self
+                .trial
+                .lab
+                .places
+                .iter()
+                .all(|at| at.replica.as_ref().is_some_and(|it| it.has_ended()))
             || self.hop >= HOPS_MAX
     }
 

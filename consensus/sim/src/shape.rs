@@ -91,7 +91,7 @@ impl Shape {
         replicas: usize,
     ) -> Result<Shape, RestartError> {
         let template = shape_along(level, replicas, self.genesis.limits, self.network.routes);
-        let (genesis, starts) =
+        let (genesis, start) =
             cut.continue_in(Genesis { accounts: Bounded::default(), ..template.genesis.clone() })?;
         let moved = |owners: &[Owner]| {
             owners
@@ -104,7 +104,7 @@ impl Shape {
             self.network.routes,
             moved(&self.owners),
             moved(&self.patrons),
-            starts,
+            start.states,
         ))
     }
 

@@ -17,7 +17,7 @@ pub use parcel::{Channel, Descent, MAX_PARCEL_CREDITS, Parcel, Stretch};
 use crate::codec::Bounded;
 use crate::gas::{DECLARED_GAS, FEE_GAS, MESSAGE_GAS};
 use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_call};
-use crate::{Address, Amount, Epoch, Payment, PaymentId, Seq};
+use crate::{Address, Amount, Epoch, NetworkId, Payment, PaymentId, Seq, Slot};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// The maximum size of an encoded credit, in bytes.
@@ -41,6 +41,13 @@ pub enum Content {
     /// A call without money. The number is the gas that the sender has declared for the call, and
     /// has paid as postage. Such a credit never appears in a shard's history. Tag 3.
     Declared(u64, Memo),
+    /// A change of one balance by a restart of the network. It appears only in a shard's last
+    /// epoch, and its payer and its payee are both that account. Tag 4.
+    Adjustment {
+        /// Whether the amount is taken. For a key, that uses up the credit's seq, so that no
+        /// statement can leave it out.
+        is_debit: bool,
+    },
 }
 
 impl Content {
@@ -97,31 +104,51 @@ impl Credit {
 
     /// Creates the credit that records the fees of a cut in the shard's history. Its payer and its
     /// payee are both `account`, which collects the shard's fees.
-    ///
-    /// The credit's id is derived in the same way as the id of an object's message. The ids cannot
-    /// collide, because a fee account is never an object.
     #[must_use]
-    pub fn of_fees(account: Address, epoch: Epoch, amount: Amount) -> Credit {
+    pub fn of_fees(network: NetworkId, account: Address, epoch: Epoch, amount: Amount) -> Credit {
         let (seq, content) = (Seq(epoch.0), Content::default());
-        Credit {
-            payer: account,
-            seq,
-            payment: PaymentId::of_message(&account, seq),
-            payee: account,
-            amount,
-            content,
-        }
+        let payment = PaymentId::of_network(network, &account, seq);
+        Credit { payer: account, seq, payment, payee: account, amount, content }
+    }
+
+    /// Creates the credit that records how the restart of `network` changes a balance. `seq` is the
+    /// account's next one. Returns `None` for a change of 0, or one beyond all money.
+    #[must_use]
+    pub fn of_adjustment(
+        network: NetworkId,
+        account: Address,
+        seq: Seq,
+        change: i128,
+    ) -> Option<Credit> {
+        let amount = Amount(u64::try_from(change.unsigned_abs()).ok().filter(|it| *it > 0)?);
+        let content = Content::Adjustment { is_debit: change < 0 };
+        // No cut reaches this epoch, so the id differs from those of all fees.
+        Some(Credit { seq, content, ..Credit::of_fees(network, account, Epoch(u64::MAX), amount) })
+    }
+
+    /// Returns the change of the balance if this credit is an adjustment.
+    #[must_use]
+    pub fn adjustment(&self) -> Option<i128> {
+        let Content::Adjustment { is_debit } = self.content else { return None };
+        let amount = i128::from(self.amount.0);
+        Some(if is_debit { amount.saturating_neg() } else { amount })
+    }
+
+    /// Returns the slot that this credit uses up, if it is an adjustment that debits a key.
+    #[must_use]
+    pub fn used_slot(&self) -> Option<Slot> {
+        let is_debit = self.content == Content::Adjustment { is_debit: true };
+        (is_debit && !self.payer.is_object()).then_some(Slot { payer: self.payer, seq: self.seq })
     }
 
     /// Returns whether this credit, taken from the history of `shard`, records the fees of a cut.
-    /// Every other credit in that history comes from an object or from another shard, so the payer
-    /// is enough to tell.
+    /// Every other credit with a memo in that history comes from an object or from another shard.
     #[must_use]
     pub fn is_fees_of(&self, shard: crate::ShardAddress) -> bool {
-        shard.contains(&self.payer) && !self.payer.is_object()
+        shard.contains(&self.payer) && !self.payer.is_object() && self.memo().is_some()
     }
 
-    /// Returns the memo, or `None` if this credit is a reply.
+    /// Returns the memo, or `None` if this credit is a reply or an adjustment.
     #[must_use]
     pub fn memo(&self) -> Option<&[u8]> {
         if let Content::Memo(memo) | Content::Declared(_, memo) = &self.content {
@@ -144,7 +171,7 @@ impl Credit {
     pub fn outcome(&self) -> Option<Result<&[u8], (String, String)>> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         match &self.content {
-            Content::Memo(_) | Content::Declared(..) => None,
+            Content::Memo(_) | Content::Declared(..) | Content::Adjustment { .. } => None,
             Content::Answer(answer) => Some(Ok(answer)),
             Content::Refusal(kind, why) => Some(Err((text(kind), text(why)))),
         }
@@ -154,7 +181,7 @@ impl Credit {
     /// back and forth.
     #[must_use]
     pub fn is_reply(&self) -> bool {
-        self.memo().is_none()
+        matches!(self.content, Content::Answer(_) | Content::Refusal(..))
     }
 
     /// Returns whether this credit carries money.
@@ -180,10 +207,10 @@ impl Credit {
     }
 
     /// Returns the fee that the sender pays on top of the amount, on a network where a payment
-    /// costs `fee`. Replies, and objects' messages without money, have no fee.
+    /// costs `fee`. Replies, adjustments, and objects' messages without money have no fee.
     #[must_use]
     pub fn fee(&self, fee: Amount) -> Amount {
-        let is_free = self.is_reply() || (self.payer.is_object() && !self.has_money());
+        let is_free = self.memo().is_none() || (self.payer.is_object() && !self.has_money());
         if is_free { Amount::ZERO } else { fee }
     }
 
@@ -214,7 +241,7 @@ impl Credit {
                     && DECLARED_GAS.contains(&self.gas())
             }
             // A reply, which only an object sends.
-            None => self.payer.is_object() && self.travels(),
+            None => self.is_reply() && self.payer.is_object() && self.travels(),
         }
     }
 

@@ -482,8 +482,15 @@ impl Genesis {
         {
             return Err(GenesisError::Order(index));
         }
+        let has_all_shards = |old: &Ancestor| {
+            old.level <= self.level
+                && old.last_headers.len() == ShardAddress::all(old.level).count()
+        };
         if let Some(Predecessor { ancestors, starts, .. }) = self.predecessor.as_deref()
-            && (ancestors.is_empty() || starts.len() != want || !self.accounts.is_empty())
+            && (ancestors.is_empty()
+                || !ancestors.iter().all(has_all_shards)
+                || starts.len() != want
+                || !self.accounts.is_empty())
         {
             return Err(GenesisError::Predecessor);
         }
@@ -516,6 +523,19 @@ impl Genesis {
         self.predecessor.as_ref().map_or(&[], |old| &old.ancestors)
     }
 
+    /// Returns the ancestor with this network number.
+    #[must_use]
+    pub fn ancestor(&self, network: NetworkId) -> Option<&Ancestor> {
+        self.ancestors().iter().find(|old| old.network == network)
+    }
+
+    /// Returns the time, in microseconds since 1970, at which the predecessor's history of `shard`
+    /// ends. Returns `None` if the network has no predecessor.
+    #[must_use]
+    pub fn restart_time_us(&self, shard: ShardAddress) -> Option<u64> {
+        Some(self.ancestors().first()?.end_of(shard)?.1.time_us)
+    }
+
     /// Returns the state that a shard takes over from the predecessor, or `None` if the network has
     /// none.
     #[must_use]
@@ -528,7 +548,8 @@ impl Genesis {
     #[must_use]
     pub fn pool_origin(&self, hash: Digest) -> PoolOrigin {
         self.predecessor.as_ref().and_then(|old| old.pool).unwrap_or(PoolOrigin {
-            network: Ancestor { network: self.network, genesis_hash: hash },
+            network: self.network,
+            genesis_hash: hash,
             level: self.level,
             unit_price: self.limits.prices.map_or(Amount::ZERO, |prices| prices.unit_price),
         })

@@ -52,7 +52,7 @@ pub struct SnapshotHeader {
     /// ([`Committee::element`]).
     pub committee: Field,
     /// The committee that signs the next header. If it differs from `committee`, this header is its
-    /// committee's last, and is called *closing*.
+    /// committee's last, and is called *closing*. It is 0 if the shard has ended.
     pub next: Field,
     /// The version of the rules under which this state is read and the next cut is made.
     pub rules: Rules,
@@ -107,6 +107,12 @@ impl SnapshotHeader {
     #[must_use]
     pub fn is_closing(&self) -> bool {
         self.next != self.committee
+    }
+
+    /// Returns whether the shard has *ended* with this header, so that no committee signs another.
+    #[must_use]
+    pub fn is_end(&self) -> bool {
+        self.next == Field::ZERO
     }
 
     /// Returns the BLAKE3 digest, which identifies the header and which the replicas sign with

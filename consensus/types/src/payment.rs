@@ -71,6 +71,13 @@ impl PaymentId {
         PaymentId(hash::hash_of(Domain::ObjectPayment, &(object, number)))
     }
 
+    /// Returns the id of a credit that the network itself records for `account`. Each network
+    /// counts its epochs from 0, so `number` alone would repeat after a restart.
+    #[must_use]
+    pub fn of_network(network: NetworkId, account: &Address, number: Seq) -> PaymentId {
+        PaymentId(hash::hash_of(Domain::ObjectPayment, &(network, account, number)))
+    }
+
     /// Returns the id of the reply to this payment. It hashes fewer bytes than
     /// [`PaymentId::of_message`], so the two kinds of id cannot collide.
     #[must_use]

@@ -19,8 +19,8 @@ pub use entry::{
     MAX_VALUE_BYTES, ObjectProof, VerifiedAccount, row_key, trie_key, value_digest,
 };
 pub use record::{
-    HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, RECORD_LEAF, RanOperation,
-    Record,
+    Authority, HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, RECORD_LEAF,
+    RanOperation, Record,
 };
 pub use seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 pub use state::{ACCOUNT_BYTES, Account, StateParts};

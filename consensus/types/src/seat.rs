@@ -9,7 +9,7 @@ use crate::codec::Bounded;
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::header::{HeaderError, HeaderSignature};
 use crate::signer::Checker;
-use crate::{Budgets, Epoch, PublicKey, ReplicaIndex, ReplicaKeys, Rules, SnapshotHeader};
+use crate::{Budgets, Digest, Epoch, PublicKey, ReplicaIndex, ReplicaKeys, Rules, SnapshotHeader};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::Arc;
 
@@ -43,6 +43,9 @@ pub enum Reconfiguration {
     Rules(Rules),
     /// The budgets for objects.
     Budgets(Budgets),
+    /// The end of the shard, before a restart. The digest is the *plan*, which identifies the
+    /// network that is to continue it.
+    End(Digest),
 }
 
 impl Reconfiguration {
@@ -51,8 +54,14 @@ impl Reconfiguration {
     pub fn seat(&self) -> Option<ReplicaIndex> {
         match self {
             Reconfiguration::Seat(change) => Some(change.seat),
-            Reconfiguration::Rules(_) | Reconfiguration::Budgets(_) => None,
+            _ => None,
         }
+    }
+
+    /// Returns whether the cut after this change's announcement is the committee's last.
+    #[must_use]
+    pub fn closes(&self) -> bool {
+        matches!(self, Reconfiguration::Seat(_) | Reconfiguration::End(_))
     }
 
     /// Returns the seat whose approval and signature do not count for this change, if any.

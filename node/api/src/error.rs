@@ -228,6 +228,9 @@ kinds! {
     /// The payment's slot is void, because the payer has signed two payments with that seq or an
     /// earlier one. Sign again with the same request id.
     SlotVoid = "void", -32003, false;
+    /// The shard has ended, because its network is being restarted. This settles nothing: repeat
+    /// the request with the same id on the new network, whose genesis hash the operators publish.
+    Ended = "ended", -32002, false;
     /// The amount is too large for the faucet, or today's limit is reached. In the second case,
     /// `retry_after_ms` is the time until the limit resets.
     FaucetLimit = "faucet_limit", -32005, true;

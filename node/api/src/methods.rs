@@ -174,6 +174,7 @@ pub const COMMON_ERRORS: &[ErrorKind] = &[
 /// Errors of submitted payments.
 const PAYMENT_ERRORS: &[ErrorKind] = &[
     WrongNetwork,
+    Ended,
     BadSignature,
     WeakKey,
     BadId,
@@ -282,7 +283,7 @@ macro_rules! for_each_method {
                     &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, UnknownObject, SeqUsed,
                       SeqConflict, SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown,
                       Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped, NoGas,
-                      RateUsedUp, Expired, ShardUnavailable],
+                      RateUsedUp, Expired, ShardUnavailable, Ended],
                     "Submits a signed operation on a shared object and answers when it has run. \
                      All replicas run the same operations in the same order. Sending the same \
                      bytes again is always safe: they run at most once. After the operation's \
@@ -495,6 +496,11 @@ macro_rules! for_each_method {
                     Read, Anyone, 5, None, &[],
                     "The seats, rules and budgets of this node's shard, and who approves which \
                      change of them.";
+                "admin_copyStore", CopyStore, copy_store, Own, Never, Nothing,
+                    schema::Empty => schema::StoreCopied,
+                    Admin, Anyone, 1, None, &[Unauthorized],
+                    "Copies the node's store to `store.copy` in its state directory, with hard \
+                     links. `smt-node restart` reads that copy while the node runs.";
                 "smt_getPeers", GetPeers, get_peers, Own, Never, Nothing,
                     schema::Empty => schema::Peers,
                     Read, Anyone, 1, None, &[],

@@ -30,7 +30,7 @@ pub use activity::{
     Activity, ActivityQuery, ActivityStep, BusyObject, LISTED_MAX, RecentOperation, RecentPayment,
     STEP_MS, STEPS_MAX, ShardStatus, Timing,
 };
-pub use admin::{LogFilter, LogFilterSet};
+pub use admin::{LogFilter, LogFilterSet, StoreCopied};
 pub use bulk::{
     ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions,
 };
@@ -503,6 +503,14 @@ pub struct HistoryEntry {
     /// in `epoch`. The counterparty is then the account itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub collected: Option<bool>,
+    /// True if the entry is not a payment, but a change that a restart of the network has made to
+    /// the balance. The counterparty is then the account itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub adjusted: Option<bool>,
+    /// The number of the earlier network that `epoch` belongs to, if the entry is from before a
+    /// restart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub network: Option<u32>,
     /// The epoch of the account's shard whose cut includes the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<Decimal<u64>>,
@@ -524,8 +532,8 @@ pub struct History {
     /// it even if the page is empty, because an old cursor can be pruned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// The first epoch that the node has. Present only if this page reaches that epoch, and the
-    /// account may have entries from before it, or from before a restart.
+    /// The first epoch that the node has, counted from the founding through all restarts. Present
+    /// only if this page reaches that epoch, and the account may have entries from before it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_epoch: Option<Decimal<u64>>,
 }

@@ -15,96 +15,16 @@ use crate::frame::Frame;
 use crate::head::Cut;
 use crate::listing::checkpoint_name;
 use crate::span::Span;
+use smt_ledger::history::{Posting, postings};
 use smt_ledger::{Account, CutAccounts, CutTrie};
 use smt_types::credit::Credit;
-use smt_types::registry::registry_of;
-use smt_types::{Address, Amount, PaymentId, Seq};
+use smt_types::{Address, Amount, Seq};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
 
 /// The first bytes of a checkpoint file, which name its format and version.
 const MARK: &[u8] = b"smt accounts 1\n";
-
-/// Why a balance has changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Reason {
-    /// The opening balance with which an export begins. It is not a change.
-    Opening,
-    /// The account has paid.
-    Paid,
-    /// The account was paid.
-    Received,
-    /// An object's reply has brought money back to the account.
-    Returned,
-    /// The account has paid the fee of a payment.
-    Fee,
-    /// The shard's registry object, which holds prepaid gas, has paid for the gas that a cut's
-    /// operations used.
-    Gas,
-    /// The fee account has collected the fees and the gas of a cut.
-    Collected,
-}
-
-/// One change of one balance.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Posting {
-    /// The account.
-    pub account: Address,
-    /// The change in the smallest unit of money. It is negative for a debit.
-    pub amount: i128,
-    /// Why the balance has changed.
-    pub reason: Reason,
-    /// The id of the payment, or of the credit that carries the cut's fees.
-    pub id: PaymentId,
-}
-
-/// Returns all changes that a cut has made to the balances of its shard. `fee` is the fee for one
-/// payment.
-#[must_use]
-pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
-    let (shard, mut postings) = (decided.cut.header.shard, Vec::new());
-    let mut post = |account: Address, amount: i128, reason, id| {
-        if amount != 0 && shard.contains(&account) {
-            postings.push(Posting { account, amount, reason, id });
-        }
-    };
-    let signed = decided.body.payments.iter().map(|signed| &signed.payment);
-    let signed = signed.map(|payment| {
-        (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee, false)
-    });
-    // A cut records the total that the shard's fee account has collected as a special credit.
-    // Separate that credit from the ordinary ones.
-    let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
-        decided.body.credits.iter().partition(|credit| credit.is_fees_of(shard));
-    // `Credit::fee` is 0 for a reply or an object's message without money, and `fee` for any other credit.
-    let credits = credits.into_iter().map(|credit| {
-        let Credit { payment, payer, payee, amount, .. } = *credit;
-        (payment, payer, payee, amount, credit.fee(fee), credit.is_reply())
-    });
-    let mut payment_fees = 0i128;
-    for (id, payer, payee, Amount(amount), Amount(fee), is_reply) in signed.chain(credits) {
-        post(payer, i128::from(amount).saturating_neg(), Reason::Paid, id);
-        post(payer, i128::from(fee).saturating_neg(), Reason::Fee, id);
-        post(payee, amount.into(), if is_reply { Reason::Returned } else { Reason::Received }, id);
-        payment_fees =
-            payment_fees.saturating_add(if shard.contains(&payer) { fee.into() } else { 0 });
-    }
-    for collected in fees {
-        // The fee account collects both the payments' fees and the price of the gas used. So
-        // whatever exceeds the fees is gas. Debit it from the registry, which has held that money
-        // since the gas was bought.
-        post(
-            registry_of(shard),
-            payment_fees.saturating_sub(collected.amount.0.into()),
-            Reason::Gas,
-            collected.payment,
-        );
-        post(collected.payee, collected.amount.0.into(), Reason::Collected, collected.payment);
-    }
-    postings
-}
 
 /// All accounts of a shard after one cut.
 #[derive(Clone, Debug)]
@@ -161,8 +81,8 @@ impl Balances {
         let (cut, path) = (folder.cut(epoch)?, folder.path(&checkpoint_name(epoch)));
         if epoch == 0 && folder.genesis().predecessor.is_some() && !path.exists() {
             let text = "the archive lacks the accounts with which this network was restarted. \
-                        Copy that file from the archive of a founding replica, or begin at a \
-                        later checkpoint";
+                        Its node derives them once it has the history from before. Otherwise \
+                        fetch them from the archive of a founding replica";
             return Err(ArchiveError::file(&path)(io::Error::new(io::ErrorKind::NotFound, text)));
         }
         if epoch > 0 || folder.genesis().predecessor.is_some() {
@@ -222,7 +142,9 @@ impl Balances {
         // An account may spend what it receives in the same cut, so only the balance after all its
         // postings has to be in range.
         let mut sums: BTreeMap<Address, i128> = BTreeMap::new();
-        for Posting { account, amount, .. } in postings(decided, fee) {
+        for Posting { account, amount, .. } in
+            postings(&decided.body, decided.cut.header.shard, fee)
+        {
             sums.entry(account)
                 .and_modify(|sum| *sum = sum.saturating_add(amount))
                 .or_insert(amount);
@@ -238,13 +160,14 @@ impl Balances {
                     .map(|kept| (address, kept)),
             );
         }
-        // Each payment and each void slot uses up one seq of its payer.
+        // Each payment, void slot and restart's debit uses up one seq of its payer.
         for slot in decided
             .body
             .payments
             .iter()
             .map(|signed| signed.payment.slot())
             .chain(decided.body.voids.iter().copied())
+            .chain(decided.body.credits.iter().filter_map(Credit::used_slot))
         {
             let payer = self.accounts.entry(slot.payer).or_default();
             payer.next_seq = payer.next_seq.max(Seq(slot.seq.0.saturating_add(1)));

@@ -46,6 +46,12 @@ pub enum Flaw {
          same genesis?"
     )]
     OtherChain(u64),
+    /// A restart has continued the shard from an earlier state than this epoch's.
+    #[error("a restart of the network has lost its epoch {0}")]
+    Lost(u64),
+    /// The segment is a last epoch, for which only a later genesis vouches.
+    #[error("a restart has written it, so give the genesis hash of the network after the restart")]
+    Restarted,
     /// The body of this epoch is not the one that its header commits to.
     #[error("the payments or operations of epoch {0} are not those that the shard has certified")]
     Body(u64),
@@ -91,7 +97,7 @@ pub enum ArchiveError {
     /// Data does not verify.
     #[error(
         "{origin} {}: {flaw}",
-        if matches!(flaw, Flaw::Newer(_)) { "cannot be read" } else { "is damaged or forged" }
+        if matches!(flaw, Flaw::Newer(_) | Flaw::Lost(_) | Flaw::Restarted) { "cannot be read" } else { "is damaged or forged" }
     )]
     Invalid {
         /// The file, the URL or the peer.

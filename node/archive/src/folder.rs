@@ -1,7 +1,7 @@
 //! Reads, adds and deletes the archive files of one shard. Nodes and the `smt-node archive`
 //! commands access an archive through the `Folder` type.
 //!
-//! An archive is a directory with `genesis.bin` and one folder for each shard. A folder holds
+//! For each network, an archive has `genesis.bin` and one folder for each shard. A folder holds
 //! segments, checkpoints and a listing.
 //!
 //! A *segment* is a file with a *span* (a range) of epochs. It begins with a *head*, which has
@@ -52,7 +52,7 @@ pub type ShouldContinue<'a> = &'a dyn Fn(u64) -> bool;
 
 /// The files of one shard.
 pub struct Folder {
-    /// The archive's top directory.
+    /// The network's directory in the archive.
     root: PathBuf,
     /// The shard's folder within `root`.
     dir: PathBuf,
@@ -64,8 +64,8 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Opens the folder for the shard of `trust` in the archive at `root`. Nothing is created until
-    /// a file is added.
+    /// Opens the folder for the shard of `trust` in the network's directory `root`. Nothing is
+    /// created until a file is added.
     ///
     /// # Errors
     /// [`ArchiveError::File`] if the folder cannot be listed, or if the archive belongs to another
@@ -151,6 +151,7 @@ impl Folder {
                 segment.head().span,
             )));
         }
+        segment.head().check_kept(&self.trust).map_err(ArchiveError::invalid(path.display()))?;
         let mut open = lock(&self.open);
         open.push_front(segment.clone());
         open.truncate(OPEN_MAX);
@@ -188,6 +189,56 @@ impl Folder {
     pub(crate) fn head_around(&self, epoch: u64) -> Result<Head, ArchiveError> {
         let has_own = self.listing().segment_of(epoch).is_some();
         Ok(self.segment_of(if has_own { epoch } else { epoch.saturating_add(1) })?.head().clone())
+    }
+
+    /// Returns the epochs that the folder should have: from the first one that it keeps to its
+    /// newest, or to the last epoch if the network has been restarted.
+    #[must_use]
+    pub fn extent(&self) -> Span {
+        let extent = self.listing().extent();
+        Span { last: self.trust.last.map_or(extent.last, |last| last.epoch.0), ..extent }
+    }
+
+    /// If the network has been restarted, verifies that the segments from the epoch `first` on lead
+    /// to the last header. Their signatures prove too little, because the keys may have leaked.
+    ///
+    /// # Errors
+    /// [`ArchiveError`].
+    pub fn check_anchored(&self, first: u64) -> Result<(), ArchiveError> {
+        let Some(last) = self.trust.last else { return Ok(()) };
+        let (mut epoch, mut digest) = (last.epoch.0, last.digest);
+        while epoch >= first.max(1) {
+            let segment = self.segment_of(epoch)?;
+            if segment.head().cut(epoch).map(|cut| cut.header.digest()) != Some(digest) {
+                return Err(self.invalid()(Flaw::Chain(epoch)));
+            }
+            (epoch, digest) =
+                (segment.head().before.epoch(), segment.head().before.header.digest());
+        }
+        Ok(())
+    }
+
+    /// Renames the segments with epochs that a restart has lost to `NAME.lost`. Their earlier
+    /// epochs are first copied to a shorter segment.
+    ///
+    /// # Errors
+    /// [`ArchiveError`].
+    pub fn set_lost_aside(&self) -> Result<(), ArchiveError> {
+        let Some(last) = self.trust.last.map(|last| last.epoch.0) else { return Ok(()) };
+        let late = Vec::from_iter(self.listing().segments(Span { first: last, last: u64::MAX }));
+        for span in late.into_iter().filter(|span| self.segment(*span).is_err()) {
+            let (name, kept) = (segment_name(span), Span { last: last.saturating_sub(1), ..span });
+            if let Ok(segment) = Segment::open(&self.path(&name), &self.trust)
+                && let Some(head) = segment.head().slice(kept)
+            {
+                let frame_of = |expected: &Expected<'_>| {
+                    segment.frame(expected.epoch())?.ok_or(ArchiveError::missing(expected.epoch()))
+                };
+                self.add(&head, &name, &|_| true, frame_of, |_, _| Ok(()))?;
+            }
+            self.rename(&name, "lost")?;
+        }
+        Ok(())
     }
 
     /// Checks that the segments cover all epochs of `span`.
@@ -283,7 +334,8 @@ impl Folder {
         check: fn(&Decided, &Trust) -> Result<(), Flaw>,
     ) -> Result<(), ArchiveError> {
         let (invalid, unwritable) = (ArchiveError::invalid(origin), ArchiveError::file(&self.dir));
-        head.verify(&self.trust).and_then(|()| self.check_neighbours(head)).map_err(&invalid)?;
+        head.verify(&self.trust).and_then(|()| head.check_kept(&self.trust)).map_err(&invalid)?;
+        self.check_neighbours(head).map_err(&invalid)?;
         let mut output = ChecksumWriter::new(self.create_temporary().map_err(&unwritable)?);
         // The file begins with the line that names its format, and the head.
         output.write(&segment::beginning(head)).map_err(&unwritable)?;
@@ -352,8 +404,12 @@ impl Folder {
     /// # Errors
     /// [`ArchiveError::File`].
     pub fn set_aside(&self, name: &str) -> Result<(), ArchiveError> {
+        self.rename(name, "damaged")
+    }
+
+    fn rename(&self, name: &str, extension: &str) -> Result<(), ArchiveError> {
         let path = self.path(name);
-        fs::rename(&path, path.with_added_extension("damaged"))
+        unless_gone(fs::rename(&path, path.with_added_extension(extension)))
             .map_err(ArchiveError::file(&path))?;
         self.rescan().and_then(|_| self.publish())
     }
@@ -474,8 +530,19 @@ impl Folder {
     }
 }
 
+impl std::fmt::Display for Folder {
+    /// Names the shard, and also its network if that has been restarted.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "shard {}", self.trust.shard())?;
+        self.trust.last.map_or(Ok(()), |_| write!(f, " of network {}", self.genesis.network))
+    }
+}
+
 /// Deletes a file, unless another process has done that already.
 fn remove(path: &Path) -> io::Result<()> {
-    fs::remove_file(path)
-        .or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
+    unless_gone(fs::remove_file(path))
+}
+
+fn unless_gone(result: io::Result<()>) -> io::Result<()> {
+    result.or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
 }

@@ -56,14 +56,12 @@ impl Cut {
         self.header.dense.time_us
     }
 
-    /// Returns whether this cut is provably earlier than `time_us`. Epoch 0 has no time. A founding
-    /// is earlier than every date, but a restart can be later than any.
+    /// Returns whether this cut is earlier than `time_us`. No cut counts as earlier than the
+    /// restart that began its network, even if the old network's clocks were ahead.
     #[must_use]
     pub fn is_before(&self, time_us: u64, genesis: &smt_types::Genesis) -> bool {
-        match self.epoch() {
-            0 => genesis.predecessor.is_none(),
-            _ => self.time_us() < time_us,
-        }
+        genesis.restart_time_us(self.header.shard).is_none_or(|restart_us| restart_us < time_us)
+            && (self.epoch() == 0 || self.time_us() < time_us)
     }
 
     /// Returns whether the header commits to the state's parts, and the parts commit to `history`.
@@ -198,6 +196,11 @@ impl Head {
         } else {
             Some(&self.summary(epoch)?.cut)
         }
+    }
+
+    /// Checks that no restart has abandoned the end of the span.
+    pub(crate) fn check_kept(&self, trust: &Trust) -> Result<(), Flaw> {
+        self.cut(self.span.last).map_or(Ok(()), |cut| trust.check_kept(&cut.header))
     }
 
     /// Returns the last cut in the head, whose header `signatures` certify.

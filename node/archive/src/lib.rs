@@ -14,6 +14,7 @@
 //! | [`body`] | verifies what one cut has decided against its header |
 //! | [`frame`], [`segment`] | the format of the files |
 //! | [`listing`], [`folder`] | the files of one shard: their names, and adding, reading and deleting them |
+//! | [`network`] | finds the files of a network, and of the earlier ones that it continues |
 //! | [`web`] | copies files from a web server |
 //! | [`balances`] | the accounts at any epoch, replayed from a checkpoint |
 //! | [`receipt`], [`statement`] | proofs of one record, and of everything that an account has paid and received |
@@ -30,6 +31,7 @@ pub mod folder;
 pub mod frame;
 pub mod head;
 pub mod listing;
+pub mod network;
 pub mod receipt;
 pub mod rows;
 pub mod segment;
@@ -41,6 +43,7 @@ pub mod web;
 pub use error::{ArchiveError, Flaw};
 pub use folder::Folder;
 pub use head::{Cut, Head};
+pub use network::ArchivedNetwork;
 pub use segment::Segment;
 pub use span::{Epochs, Span};
 pub use trust::Trust;

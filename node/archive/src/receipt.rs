@@ -8,128 +8,101 @@
 //! history of six entries has two peaks, over four and two entries.
 
 use crate::body::Decided;
+use crate::error::{ArchiveError, Flaw};
+use crate::folder::Folder;
 use crate::head::Head;
+use crate::span::{Span, WINDOW_EPOCHS};
 use smt_ledger::history::{SeqProof, SlotProof};
-use smt_trie::{Hash, History, HistoryNodes, InclusionProof, Key};
+use smt_trie::{Hash, HistoryNodes, Key};
 use smt_types::proof::{HistoryReceipt, Record};
-use smt_types::{Bounded, Digest};
-use std::collections::{BTreeMap, BTreeSet};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 
-/// Builds the history receipt for `record`, which must be part of the cut `decided`.
+/// Builds the history receipt for `record`, which must be part of the cut `decided`. Its path leads
+/// to the certified header of that cut's segment, or to the last header if the network has been
+/// restarted.
 ///
-/// `head` is the beginning of the archive file that contains the cut. It lists consecutive cuts
-/// (`summaries`) up to a cut with a certified header, and the receipt's path leads to that header.
-/// Returns `None` if `decided` is not among those cuts.
-#[must_use]
-pub fn receipt(head: &Head, decided: &Decided, record: Record) -> Option<HistoryReceipt> {
-    let mut paths = Paths::new(head.history.clone());
-    for summary in head.summaries.iter() {
-        if summary.cut == decided.cut {
-            paths.add(decided, [record.key()])?
-        } else {
-            paths.append_entry(&summary.entry())?
-        }
-    }
-    let certified = head.certified();
-    Some(HistoryReceipt {
-        header: certified.header.clone(),
+/// # Errors
+/// [`ArchiveError`] if a segment on the way is missing or damaged.
+pub fn receipt(
+    folder: &Folder,
+    decided: &Decided,
+    record: Record,
+) -> Result<HistoryReceipt, ArchiveError> {
+    let epoch = folder.trust().last.map_or(decided.cut.epoch(), |last| last.epoch.0);
+    let segment = folder.segment_of(epoch)?;
+    let (head, top) = (segment.head(), segment.head().certified());
+    let slot = Paths::new(folder, top.epoch()).path(decided, &record.key())?;
+    let receipt = HistoryReceipt {
+        header: top.header.clone(),
         signatures: head.signatures.clone(),
         hand_overs: head.hand_overs.clone(),
-        proof: SeqProof { parts: certified.parts, slot: paths.finish()?.pop()? },
+        proof: SeqProof { parts: top.parts, slot },
         record,
-    })
+    };
+    // This fails for a segment that the old network's keys have signed beside the kept history.
+    receipt.check_path().map_err(|_| folder.invalid()(Flaw::Chain(decided.cut.epoch())))?;
+    Ok(receipt)
 }
 
-/// Builds paths to records while it rebuilds the history epoch by epoch. It keeps only the history
-/// nodes that the paths need, so years of history take little memory.
-pub(crate) struct Paths {
-    /// The history up to the last appended epoch. It stores only its peaks.
-    history: History,
-    /// The history nodes that the paths need, by their height and their index at that height.
-    nodes: BTreeMap<(u8, u64), Hash>,
-    /// The history indices of the epochs that contain a record to prove.
-    wanted: BTreeSet<u64>,
-    /// The paths so far. Their part within the history is filled in by `finish`.
-    paths: Vec<SlotProof>,
+/// Builds paths to records in the history of a given size. The nodes of the history come from the
+/// heads of the folder's segments, of which one path needs a few dozen at most.
+pub(crate) struct Paths<'a> {
+    folder: &'a Folder,
+    size: u64,
+    /// The span of the segment that has the previous record.
+    own: Option<Span>,
+    /// The nodes that are known, by their height and their index at that height.
+    nodes: RefCell<BTreeMap<(u8, u64), Hash>>,
 }
 
-impl Paths {
-    /// Creates a builder that continues `history`, so it can prove records of later epochs only.
-    pub(crate) fn new(history: History) -> Paths {
-        Paths { history, nodes: BTreeMap::new(), wanted: BTreeSet::new(), paths: Vec::new() }
+impl Paths<'_> {
+    pub(crate) fn new(folder: &Folder, size: u64) -> Paths<'_> {
+        Paths { folder, size, own: None, nodes: RefCell::default() }
     }
 
-    /// Appends the next epoch, whose cut is `decided`, and begins a path for each of `keys` in that
-    /// cut's transaction trie. Returns `None` if the history cannot be extended.
-    pub(crate) fn add(
-        &mut self,
-        decided: &Decided,
-        keys: impl IntoIterator<Item = Key>,
-    ) -> Option<()> {
-        let (root, epoch, count) =
-            (decided.transactions.root(), decided.cut.header.epoch, self.paths.len());
-        self.paths.extend(keys.into_iter().map(|key| SlotProof {
-            epoch,
-            count: root.count,
-            transactions: root.hash,
-            history: Bounded::default(),
-            trie: decided.transactions.path(&key),
-        }));
-        if self.paths.len() > count {
-            // This epoch's entry is appended next. On its path to any later root of the history,
-            // the left siblings are exactly the current peaks, so save them now.
-            self.keep_peaks();
-            self.wanted.insert(self.history.size());
+    /// Returns the path to the leaf at `key` among the transactions of `decided`.
+    pub(crate) fn path(&mut self, decided: &Decided, key: &Key) -> Result<SlotProof, ArchiveError> {
+        let epoch = decided.cut.epoch();
+        let segment = self.folder.segment_of(epoch)?;
+        if self.own.replace(segment.head().span) != Some(segment.head().span) {
+            // Forget the nodes within windows, so that years of history take little memory.
+            let window_height = WINDOW_EPOCHS.ilog2();
+            self.nodes.get_mut().retain(|(height, _), _| u32::from(*height) >= window_height);
+            // The left siblings are peaks in the record's own head, so no earlier one is needed.
+            self.learn(segment.head());
         }
-        let Digest(entry) = root.entry(epoch);
-        self.append_entry(&entry)
+        decided.transactions.prove_leaf(key, &*self).map_err(|_| {
+            let gap = self.folder.require(Span { first: epoch, last: self.size }).err();
+            gap.unwrap_or_else(|| self.folder.invalid()(Flaw::Chain(epoch)))
+        })
     }
 
-    /// Appends the next epoch's entry without starting a path, and keeps the new nodes that are
-    /// siblings on an existing path.
-    fn append_entry(&mut self, entry: &Hash) -> Option<()> {
-        let Paths { history, nodes, wanted, .. } = self;
-        let keep = |height: u8, index: u64, hash: &Hash| {
-            // A path needs this node if a wanted leaf lies below the node's sibling. The leaves
-            // below the sibling begin at the index `sibling << height`.
-            let sibling = index ^ 1;
-            if wanted
-                .range(sibling << height..)
-                .next()
-                .is_some_and(|leaf| leaf >> height == sibling)
-            {
-                nodes.insert((height, index), *hash);
-            }
-        };
-        history.append_with(entry, keep).ok()
-    }
-
-    /// Saves the history's current peaks in `nodes`.
-    fn keep_peaks(&mut self) {
-        self.nodes
-            .extend(self.history.peaks().map(|(height, index, hash)| ((height, index), *hash)));
-    }
-
-    /// Completes the paths against the history at the last appended epoch, and returns them in the
-    /// order in which their keys were added.
-    pub(crate) fn finish(mut self) -> Option<Vec<SlotProof>> {
-        self.keep_peaks();
-        let complete = |path: &SlotProof| {
-            let history =
-                InclusionProof::new(&self, path.epoch.0.checked_sub(1)?, self.size()).ok()?;
-            Some(SlotProof { history: Bounded::truncated(history.encode()), ..path.clone() })
-        };
-        self.paths.iter().map(complete).collect()
+    /// Keeps the peaks of a head's history, and the nodes that its cuts complete.
+    fn learn(&self, head: &Head) {
+        let (mut history, mut nodes) = (head.history.clone(), self.nodes.borrow_mut());
+        nodes.extend(history.peaks().map(|(height, index, hash)| ((height, index), *hash)));
+        // A head can go on beyond its span, with cuts that a restart has lost.
+        let end = self.folder.trust().last.map_or(u64::MAX, |_| head.span.last);
+        for summary in head.summaries.iter().take_while(|summary| summary.cut.epoch() <= end) {
+            let keep = |height, index, hash: &Hash| _ = nodes.insert((height, index), *hash);
+            // The head is verified, so its history has room for these entries.
+            _ = history.append_with(&summary.entry(), keep);
+        }
     }
 }
 
-/// Lets `InclusionProof::new` build a path from the saved nodes.
-impl HistoryNodes for Paths {
+impl HistoryNodes for Paths<'_> {
     fn size(&self) -> u64 {
-        self.history.size()
+        self.size
     }
 
     fn node(&self, height: u8, index: u64) -> Option<Hash> {
-        self.nodes.get(&(height, index)).copied()
+        let known = || self.nodes.borrow().get(&(height, index)).copied();
+        known().or_else(|| {
+            let completed_in = index.checked_add(1)?.checked_shl(height.into())?;
+            self.learn(self.folder.segment_of(completed_in).ok()?.head());
+            known()
+        })
     }
 }

@@ -115,12 +115,14 @@ impl RowBuilder<'_> {
             }
             Source::Credit(credit) => Row::Credit(self.payment(credit)),
             Source::Void(slot) => Row::Void(VoidRow {
+                network: self.decided.cut.header.network.0,
                 epoch,
                 payer: address_text(&slot.payer, self.hrp),
                 seq: Decimal(slot.seq.0),
             }),
             Source::Operation(entry, ran) => Row::Operation(self.operation(entry, ran)),
             Source::Event(entry, ran, number, (object, name, value)) => Row::Event(EventRow {
+                network: self.decided.cut.header.network.0,
                 shard: shard.into(),
                 epoch,
                 time: time_text(entry.header.dense.time_us),
@@ -147,8 +149,11 @@ impl RowBuilder<'_> {
             Content::Memo(memo) | Content::Declared(_, memo) => (PaymentKind::Signed, memo),
             Content::Answer(answer) => (PaymentKind::Answer, answer),
             Content::Refusal(kind, _) => (PaymentKind::Refusal, kind),
+            Content::Adjustment { is_debit: true } => (PaymentKind::AdjustedDown, &[]),
+            Content::Adjustment { is_debit: false } => (PaymentKind::AdjustedUp, &[]),
         };
         PaymentRow {
+            network: self.decided.cut.header.network.0,
             shard: self.decided.cut.header.shard.into(),
             epoch: Decimal(self.decided.cut.epoch()),
             time: self.time.clone(),
@@ -171,6 +176,7 @@ impl RowBuilder<'_> {
         let item = entry.item_of(ran);
         let signed = item.and_then(Item::signed).map(|signed| &signed.operation);
         OperationRow {
+            network: self.decided.cut.header.network.0,
             shard: self.decided.cut.header.shard.into(),
             epoch: Decimal(self.decided.cut.epoch()),
             time: time_text(entry.header.dense.time_us),

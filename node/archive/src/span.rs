@@ -71,6 +71,12 @@ impl Span {
         self.last.saturating_add(1).saturating_sub(self.first)
     }
 
+    /// Returns the span that is `epochs` later.
+    #[must_use]
+    pub fn shifted(self, epochs: u64) -> Span {
+        Span { first: self.first.saturating_add(epochs), last: self.last.saturating_add(epochs) }
+    }
+
     /// Returns the intersection with `other`, which may be empty.
     #[must_use]
     pub fn within(self, other: Span) -> Span {

@@ -7,13 +7,16 @@
 //! both ends. Each line of the statement has a Merkle path that proves it is in the shard's
 //! history. Completeness follows in two steps:
 //!
-//! 1. A key can lose money only by signing a payment with its next seq. So if the lines cover every
-//!    seq between the two ends, no outgoing payment is missing.
+//! 1. A key loses money only together with its next seq, by a payment or by a restart's adjustment.
+//!    So if the lines cover every seq between the two ends, no debit is missing.
 //! 2. Every incoming amount is positive. So if the lines add up to the change of the balance, no
 //!    incoming payment is missing either.
 //!
 //! Headers are proven by *heads*. A head is a chain of consecutive snapshot headers, with a
 //! quorum's signatures of the last header and the hand-overs that lead to the signing committee.
+//!
+//! A statement has one *part* for each network that its dates touch. An old network's keys may have
+//! leaked, so the paths of its lines lead to its last header, which the newest genesis names.
 //!
 //! A statement file consists of the line `smt statement 1`, one uncompressed [`Frame`] with
 //! the [`Statement`], and a checksum.
@@ -23,6 +26,7 @@ use crate::error::{ArchiveError, Flaw};
 use crate::folder::{Folder, ShouldContinue};
 use crate::frame::Frame;
 use crate::head::{Cut, Head};
+use crate::network::ArchivedNetwork;
 use crate::receipt::Paths;
 use crate::span::Span;
 use crate::trust::Trust;
@@ -35,6 +39,7 @@ use smt_types::proof::{Record, slot_key};
 use smt_types::{Address, Amount, Canonical as _, Genesis, Seq, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
+use std::sync::Arc;
 
 /// The first bytes of a statement file, which name its format and version.
 const MARK: &[u8] = b"smt statement 1\n";
@@ -44,7 +49,8 @@ const MARK: &[u8] = b"smt statement 1\n";
 pub enum Movement {
     /// A payment that the account made, or received from a key of the same shard.
     Payment(SignedPayment),
-    /// Money that the account received from another shard, from an object, or as collected fees.
+    /// Money that the account received from another shard, from an object or as collected fees,
+    /// or an adjustment.
     Credit(Credit),
     /// A seq of the account that a cut used up without a payment.
     Void(Seq),
@@ -79,7 +85,7 @@ impl Movement {
             Movement::Payment(SignedPayment { payment, .. }) => {
                 (payment.payer.address() == account).then_some(payment.seq)
             }
-            Movement::Credit(_) => None,
+            Movement::Credit(credit) => credit.used_slot().map(|slot| slot.seq),
             Movement::Void(seq) => Some(*seq),
         }
     }
@@ -97,7 +103,8 @@ impl Movement {
                 (payment.payee == account).then_some(payment.amount.0.into())
             }
             Movement::Credit(credit) => {
-                (credit.payee == account && credit.has_money()).then_some(credit.amount.0.into())
+                let change = credit.adjustment().unwrap_or(credit.amount.0.into());
+                (credit.payee == account && credit.has_money()).then_some(change)
             }
             Movement::Void(_) => Some(0),
         }
@@ -146,8 +153,8 @@ impl Movement {
 pub struct Line {
     /// The payment, credit or voided seq.
     pub movement: Movement,
-    /// The Merkle path from the closing header to the movement. It also proves the movement's
-    /// epoch.
+    /// The Merkle path to the movement, from the closing or the last header. It also proves the
+    /// movement's epoch.
     pub path: SlotProof,
 }
 
@@ -194,6 +201,7 @@ impl Boundary {
     fn verify(&self, trust: &Trust, account: &Address) -> Result<(&Cut, Account), Flaw> {
         self.head.verify(trust)?;
         let cut = self.head.cut(self.epoch).ok_or(Flaw::Chain(self.epoch))?;
+        trust.check_kept(&cut.header)?;
         let proven =
             self.proof.verify(&cut.header, account).map_err(|_| Flaw::Accounts(self.epoch))?;
         Ok((cut, proven.account().unwrap_or_default()))
@@ -208,9 +216,18 @@ pub struct Statement {
     pub genesis: Vec<u8>,
     /// The address of the account that the statement is about.
     pub account: Address,
-    /// The last cut before the statement.
+    /// The parts, oldest first. Each but the last closes at its network's last header.
+    pub parts: Vec<Part>,
+}
+
+/// What has happened to the account in one network.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Part {
+    /// Set if the network is an ancestor of the statement's.
+    pub ended: Option<Ended>,
+    /// The last cut before the part.
     pub opening: Boundary,
-    /// The last cut of the statement.
+    /// The last cut of the part.
     pub closing: Boundary,
     /// The movements between the two cuts, ordered by epoch.
     pub lines: Vec<Line>,
@@ -220,9 +237,21 @@ pub struct Statement {
     pub dates: Vec<Head>,
 }
 
-/// What a verified statement proves.
+/// What a part needs to be verified if its network has been restarted.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Ended {
+    /// The old network's genesis file.
+    #[borsh(deserialize_with = "smt_types::codec::read_bytes")]
+    pub genesis: Vec<u8>,
+    /// The cut of the shard's last header.
+    pub last: Cut,
+}
+
+/// What a verified part proves.
 #[derive(Clone, Debug)]
 pub struct Proven<'a> {
+    /// The fee of a payment in the part's network.
+    pub fee: Amount,
     /// The last cut before the statement, with the account after it.
     pub opening: (&'a Cut, Account),
     /// The last cut of the statement, with the account after it.
@@ -254,7 +283,57 @@ fn day_us(cut: &Cut) -> u64 {
 }
 
 impl Statement {
-    /// Builds the statement of `account` for the epochs of `span`.
+    /// Verifies that the parts are true and complete, and follow each other without a gap. `newest`
+    /// must be the network of `self.genesis`. Returns each part's genesis, and what the part
+    /// proves.
+    ///
+    /// # Errors
+    /// [`Flaw`] naming the first fault.
+    pub fn verify(
+        &self,
+        newest: &ArchivedNetwork,
+    ) -> Result<Vec<(Arc<Genesis>, Proven<'_>)>, Flaw> {
+        let unjoined = Flaw::Statement("its parts do not follow each other");
+        let shard = self.account.shard(newest.genesis.level);
+        let mut all: Vec<(Arc<Genesis>, Proven<'_>)> = Vec::new();
+        for part in &self.parts {
+            let network = match &part.ended {
+                Some(Ended { genesis, last }) => {
+                    let old = newest.genesis.ancestor(last.header.network);
+                    ArchivedNetwork::of_ancestor(old.ok_or(unjoined.clone())?, genesis)?
+                }
+                None => newest.clone(),
+            };
+            let proven = part.verify(self.account, &network.trust(shard))?;
+            if let Some((_, earlier)) = all.last() {
+                let ended = network.genesis.ancestors().first().and_then(|old| old.end_of(shard));
+                let joint = ended.map(|(_, last)| last.digest);
+                if joint != Some(earlier.closing.0.header.digest()) || part.opening.epoch > 0 {
+                    return Err(unjoined);
+                }
+            }
+            all.push((network.genesis, proven));
+        }
+        if all.is_empty() { Err(unjoined) } else { Ok(all) }
+    }
+
+    /// Encodes the statement as the contents of a statement file.
+    #[must_use]
+    pub fn to_file(&self) -> Vec<u8> {
+        Frame::file_of(MARK, self)
+    }
+
+    /// Reads a statement file, without verifying it.
+    ///
+    /// # Errors
+    /// As for [`Frame::read`].
+    pub fn read(source: &mut dyn Read) -> io::Result<Statement> {
+        Frame::read_file(source, MARK)
+    }
+}
+
+impl Part {
+    /// Builds the part of `account` for the epochs of `span`.
     ///
     /// The two account proofs need all of the shard's accounts. So this function loads the last
     /// checkpoint (a file with all accounts at one epoch) before `span`, and applies every later
@@ -267,18 +346,15 @@ impl Statement {
         account: Address,
         span: Span,
         should_continue: ShouldContinue<'_>,
-    ) -> Result<Statement, ArchiveError> {
+    ) -> Result<Part, ArchiveError> {
         folder.require(span)?;
         let invalid = folder.invalid();
         let mut balances = Balances::at(folder, span.first.saturating_sub(1), should_continue)?;
         let opening = Boundary::of(folder, &balances, &account)?;
-        // `paths` extends the shard's history cut by cut, and collects a Merkle path for each
-        // movement. `finish` completes the paths up to the closing cut.
-        let mut paths = Paths::new(
-            opening.head.history_at(opening.epoch).ok_or(ArchiveError::missing(opening.epoch))?,
-        );
+        let last = folder.trust().last.map(|last| folder.cut(last.epoch.0)).transpose()?;
+        let mut paths = Paths::new(folder, last.as_ref().map_or(span.last, Cut::epoch));
         // `days` maps each day to the first and the last epoch in which the account has a movement.
-        let (mut movements, mut days) = (Vec::new(), BTreeMap::new());
+        let (mut lines, mut days) = (Vec::new(), BTreeMap::new());
         for decided in folder.read(span) {
             let decided = decided?;
             let mut own: Vec<Movement> = Movement::all_of(&decided.body, account).collect();
@@ -288,21 +364,14 @@ impl Statement {
                 days.entry(day_us(&decided.cut)).or_insert([decided.cut.epoch(); 2])[1] =
                     decided.cut.epoch();
             }
-            paths
-                .add(&decided, own.iter().map(|movement| movement.key(account)))
-                .ok_or_else(|| invalid(Flaw::Chain(decided.cut.epoch())))?;
-            movements.extend(own);
+            for movement in own {
+                lines.push(Line { path: paths.path(&decided, &movement.key(account))?, movement });
+            }
             balances.apply(&decided, folder.trust().fee).map_err(&invalid)?;
             if !should_continue(decided.cut.epoch()) {
                 return Err(ArchiveError::Interrupted);
             }
         }
-        let paths = paths.finish().ok_or_else(|| invalid(Flaw::Chain(span.last)))?;
-        let lines = movements
-            .into_iter()
-            .zip(paths)
-            .map(|(movement, path)| Line { movement, path })
-            .collect();
         // To prove an epoch's date, take the head of its archive file, narrowed to that epoch.
         let head_of = |epoch| {
             folder
@@ -316,14 +385,8 @@ impl Statement {
             .map(head_of)
             .collect::<Result<_, _>>()?;
         let closing = Boundary::of(folder, &balances, &account)?;
-        Ok(Statement {
-            genesis: folder.genesis().to_bytes(),
-            account,
-            opening,
-            closing,
-            lines,
-            dates,
-        })
+        let ended = last.map(|last| Ended { genesis: folder.genesis().to_bytes(), last });
+        Ok(Part { ended, opening, closing, lines, dates })
     }
 
     /// Verifies that the lines are true and complete. `trust` must come from a genesis whose hash
@@ -331,8 +394,7 @@ impl Statement {
     ///
     /// # Errors
     /// [`Flaw`] naming the first fault.
-    pub fn verify(&self, trust: &Trust) -> Result<Proven<'_>, Flaw> {
-        let account = self.account;
+    pub fn verify(&self, account: Address, trust: &Trust) -> Result<Proven<'_>, Flaw> {
         if account.is_object() || self.opening.epoch > self.closing.epoch {
             return Err(Flaw::Statement("it is not for a key, or it closes before it opens"));
         }
@@ -340,14 +402,22 @@ impl Statement {
         // signed by the wrong committee.
         let closing = self.closing.verify(trust, &account)?;
         let opening = self.opening.verify(trust, &account)?;
+        let last = self.ended.as_ref().map(|ended| &ended.last);
+        let top = last.unwrap_or(closing.0);
+        if last.map(|cut| cut.header.digest()) != trust.last.map(|last| last.digest)
+            || top.parts.digest() != top.header.state
+        {
+            return Err(Flaw::Chain(top.epoch()));
+        }
         let (days, mut leaves, mut lines) = (self.days(trust)?, BTreeSet::new(), Vec::new());
         let (mut balance, mut next_seq) =
             (i128::from(opening.1.balance.0), Some(opening.1.next_seq));
         for Line { movement, path } in &self.lines {
             let epoch = path.epoch.0;
-            let is_new =
-                epoch > self.opening.epoch && leaves.insert((epoch, movement.key(account)));
-            if !is_new || !movement.is_proven(account, path, closing.0, trust) {
+            let is_new = epoch > self.opening.epoch
+                && epoch <= self.closing.epoch
+                && leaves.insert((epoch, movement.key(account)));
+            if !is_new || !movement.is_proven(account, path, top, trust) {
                 return Err(Flaw::Statement(
                     "a line is repeated, or is not in the history between its two cuts",
                 ));
@@ -377,7 +447,7 @@ impl Statement {
         if balance != i128::from(closing.1.balance.0) {
             return Err(Flaw::Statement("it leaves out a payment that the account has received"));
         }
-        Ok(Proven { opening, closing, lines })
+        Ok(Proven { fee: trust.fee, opening, closing, lines })
     }
 
     /// Verifies the heads in `dates`, and returns a map from their epochs to the start of each
@@ -391,19 +461,5 @@ impl Statement {
             ))
         };
         self.dates.iter().map(day).collect()
-    }
-
-    /// Encodes the statement as the contents of a statement file.
-    #[must_use]
-    pub fn to_file(&self) -> Vec<u8> {
-        Frame::file_of(MARK, self)
-    }
-
-    /// Reads a statement file, without verifying it.
-    ///
-    /// # Errors
-    /// As for [`Frame::read`].
-    pub fn read(source: &mut dyn Read) -> io::Result<Statement> {
-        Frame::read_file(source, MARK)
     }
 }

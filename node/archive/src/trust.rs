@@ -10,6 +10,7 @@
 use crate::error::Flaw;
 use smt_base::lock;
 use smt_consensus::Network;
+use smt_types::genesis::LastHeader;
 use smt_types::header::HeaderSignature;
 use smt_types::{
     Amount, CachedChecker, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader,
@@ -23,6 +24,8 @@ pub struct Trust {
     pub genesis: SnapshotHeader,
     /// The fee of a payment, which the genesis fixes.
     pub fee: Amount,
+    /// The shard's last header, if its network has been restarted.
+    pub last: Option<LastHeader>,
     /// The shard's committee at genesis.
     first: Arc<Committee>,
     /// The longest succession seen so far. A header is rejected if this succession assigns its
@@ -30,7 +33,7 @@ pub struct Trust {
     known: Mutex<Succession>,
     /// The succession of the last verified header. Most files have the same hand-overs as the
     /// previous file, so this cache avoids verifying the hand-overs again.
-    last: Mutex<Succession>,
+    cached: Mutex<Succession>,
     /// Verifies all signatures.
     pub(crate) checker: Box<dyn Checker>,
 }
@@ -42,13 +45,14 @@ impl Trust {
     pub fn new(network: &Network, shard: ShardAddress) -> Option<Trust> {
         let first = network.committee(shard)?.clone();
         let genesis = network.genesis_headers.get(usize::try_from(shard.index()).ok()?)?.clone();
-        let [known, last] = [(); 2].map(|()| Mutex::new(Succession::new(first.clone())));
+        let [known, cached] = [(); 2].map(|()| Mutex::new(Succession::new(first.clone())));
         Some(Trust {
             genesis,
             fee: network.limits.fee(),
             first,
             known,
-            last,
+            cached,
+            last: None,
             checker: Box::new(CachedChecker::default()),
         })
     }
@@ -79,11 +83,21 @@ impl Trust {
     /// later committee.
     #[must_use]
     pub fn has_closed(&self, header: &SnapshotHeader) -> bool {
-        lock(&self.known).hand_over_after(header.epoch).is_some()
+        self.last.is_some() || lock(&self.known).hand_over_after(header.epoch).is_some()
+    }
+
+    /// Checks that no restart has abandoned `header`, as far as the last header alone shows that.
+    ///
+    /// # Errors
+    /// [`Flaw::Lost`].
+    pub fn check_kept(&self, header: &SnapshotHeader) -> Result<(), Flaw> {
+        let is_kept =
+            |last: LastHeader| header.epoch < last.epoch || header.digest() == last.digest;
+        if self.last.is_none_or(is_kept) { Ok(()) } else { Err(Flaw::Lost(header.epoch.0)) }
     }
 
     /// Verifies that `header` is signed by a quorum of the committee that served in its epoch.
-    /// `hand_overs` must lead from the genesis to that committee.
+    /// `hand_overs` must lead from the genesis to that committee. A last header needs neither.
     ///
     /// # Errors
     /// [`Flaw`] naming the first fault.
@@ -93,7 +107,12 @@ impl Trust {
         signatures: &[HeaderSignature],
         hand_overs: &[HandOver],
     ) -> Result<(), Flaw> {
-        let mut last = lock(&self.last);
+        match self.last {
+            Some(last) if last.digest == header.digest() => return Ok(()),
+            None if header.is_end() && signatures.is_empty() => return Err(Flaw::Restarted),
+            _ => {}
+        }
+        let mut last = lock(&self.cached);
         if !last.hand_overs().eq(hand_overs) {
             *last = Succession::verify(self.first.clone(), hand_overs, &*self.checker)
                 .map_err(Flaw::HandOver)?;

@@ -33,26 +33,35 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(1800);
 #[derive(Clone, Debug)]
 pub struct Mirror {
     url: EndpointUrl,
+    /// The subfolder of the network whose files are wanted.
+    subfolder: String,
     agent: ureq::Agent,
 }
 
 impl Mirror {
-    /// Creates a client for the archive whose `genesis.bin` is directly under `url`.
+    /// Creates a client for the archive at `url`.
     #[must_use]
     pub fn new(url: EndpointUrl) -> Mirror {
         let config = ureq::Agent::config_builder()
             .tls_config(smt_api::client::tls())
             .timeout_connect(Some(TIMEOUT))
             .timeout_recv_response(Some(TIMEOUT));
-        Mirror { url, agent: config.build().new_agent() }
+        Mirror { url, subfolder: String::new(), agent: config.build().new_agent() }
     }
 
-    /// Downloads the mirror's genesis file without verifying it.
+    /// Returns a client for the network in this subfolder of the archive.
+    #[must_use]
+    pub fn within(&self, subfolder: String) -> Mirror {
+        Mirror { subfolder, ..self.clone() }
+    }
+
+    /// Downloads the mirror's genesis file without verifying it. Returns `None` if it has none.
     ///
     /// # Errors
     /// [`ArchiveError::Fetch`].
-    pub fn genesis(&self) -> Result<Vec<u8>, ArchiveError> {
-        self.get_all(&self.url.join(GENESIS), MAX_GENESIS_BYTES, DOWNLOAD_TIMEOUT)
+    pub fn genesis(&self) -> Result<Option<Vec<u8>>, ArchiveError> {
+        let url = self.url.join(&format!("{}{GENESIS}", self.subfolder));
+        self.get_all(&url, MAX_GENESIS_BYTES, DOWNLOAD_TIMEOUT)
     }
 
     /// Downloads the list of files that the mirror claims to have for a shard. Returns `None` if
@@ -62,12 +71,7 @@ impl Mirror {
     /// [`ArchiveError::Fetch`], [`ArchiveError::Invalid`].
     pub fn listing(&self, shard: ShardAddress) -> Result<Option<Listing>, ArchiveError> {
         let url = self.url_of(shard, INDEX);
-        let bytes = match self.get_all(&url, INDEX_BYTES_MAX, TIMEOUT) {
-            Err(ArchiveError::Fetch { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
-                return Ok(None);
-            }
-            bytes => bytes?,
-        };
+        let Some(bytes) = self.get_all(&url, INDEX_BYTES_MAX, TIMEOUT)? else { return Ok(None) };
         // A segment never crosses the boundary between two blocks of 256 epochs (*windows*). Refuse
         // a list that claims otherwise for any of its partial segments (`pieces`).
         let listing = serde_json::from_slice(&bytes)
@@ -117,17 +121,23 @@ impl Mirror {
 
     /// Returns the URL of the file `name` in the folder of `shard`.
     fn url_of(&self, shard: ShardAddress, name: &str) -> String {
-        self.url.join(&format!("{shard}/{name}"))
+        self.url.join(&format!("{}{shard}/{name}", self.subfolder))
     }
 
-    /// Downloads a whole file into memory, and fails if it has more than `bytes_max` bytes.
+    /// Downloads a whole file into memory, and fails if it has more than `bytes_max` bytes. Returns
+    /// `None` if it does not exist.
     fn get_all(
         &self,
         url: &str,
         bytes_max: usize,
         timeout: Duration,
-    ) -> Result<Vec<u8>, ArchiveError> {
-        read_from(self.get(url, timeout)?, bytes_max).map_err(ArchiveError::fetch(url))
+    ) -> Result<Option<Vec<u8>>, ArchiveError> {
+        match self.get(url, timeout) {
+            Err(ArchiveError::Fetch { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
+                Ok(None)
+            }
+            body => read_from(body?, bytes_max).map(Some).map_err(ArchiveError::fetch(url)),
+        }
     }
 
     /// Sends a GET request, and returns a reader for the response's body, which must arrive within

@@ -118,6 +118,8 @@ export interface History {
     refusal?: { kind: string; text: string };
     /** Whether this is the sum of the fees that the account has earned in `epoch`. */
     collected?: boolean;
+    /** Whether this is a change that a restart of the network has made to the balance. */
+    adjusted?: boolean;
     epoch?: string;
     /** The time of that epoch's cut, in RFC 3339. */
     time: string;

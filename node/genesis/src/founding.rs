@@ -11,11 +11,12 @@ use crate::address_book::{AddressBook, Holder, Place};
 use crate::description::Description;
 use crate::operator::{Offer, Operator};
 use crate::{NetworkError, network_of, seating};
-use smt_ledger::Contents;
-use smt_restart::{LastCut, RestartError};
+use smt_restart::{LastCut, RestartError, Start};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Amount, Bounded, Genesis, NetworkId, NetworkKind, Purpose, Rules, ShardAddress};
+use smt_types::{
+    Amount, Bounded, Digest, Genesis, NetworkId, NetworkKind, Purpose, Rules, ShardAddress,
+};
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -27,8 +28,8 @@ pub struct Founded {
     pub genesis: Genesis,
     /// The address book, with the genesis hash and the operator of each seat.
     pub book: AddressBook,
-    /// For a restart, the initial state of each shard. Empty otherwise.
-    pub starts: Vec<Contents>,
+    /// For a restart, what its nodes start from. Empty otherwise.
+    pub start: Start,
 }
 
 /// Why no network can be built from a description.
@@ -90,6 +91,38 @@ pub fn found_after(
     description: &Description,
     old: Option<&LastCut>,
 ) -> Result<Founded, FoundingError> {
+    let (genesis, book) = draft(description, old.map(LastCut::old_genesis))?;
+    let (mut genesis, start) = match old {
+        // Mark the genesis as the old network's successor, and compute each shard's initial state.
+        Some(old) => old.continue_in(genesis)?,
+        None => (genesis, Start::default()),
+    };
+    genesis.network = derive_network_id(description, &genesis);
+    let (_, genesis_hash) = network_of(&genesis)?;
+    Ok(Founded { genesis, book: AddressBook { genesis_hash, ..book }, start })
+}
+
+/// Returns the settings and seats of the network that is to continue `old`, as a genesis without
+/// balances and an address book. Also returns the *plan*, a digest of them that operators approve
+/// before `old` ends.
+///
+/// # Errors
+/// [`FoundingError`].
+pub fn plan_after(
+    description: &Description,
+    old: &Genesis,
+) -> Result<(Genesis, AddressBook, Digest), FoundingError> {
+    let (genesis, book) = draft(description, Some(old))?;
+    let plan = ("plan", fingerprint(description, &genesis), old.file_digest());
+    Ok((genesis, book, hash::hash_of(Domain::GenesisFile, &plan)))
+}
+
+/// Builds the genesis without its number and its predecessor, and the address book without the
+/// genesis hash.
+fn draft(
+    description: &Description,
+    old: Option<&Genesis>,
+) -> Result<(Genesis, AddressBook), FoundingError> {
     let Description { level, operators, .. } = description;
     check_distinct(operators)?;
     let (mut places, mut holders) = (BTreeMap::new(), BTreeMap::new());
@@ -111,21 +144,10 @@ pub fn found_after(
     let accounts = Bounded::truncated(description.accounts.clone().into_iter().collect());
     // `Genesis::development` only supplies defaults here, which `with_settings` then overrides.
     let bare = Genesis::development(NetworkId(0), *level, committees, accounts);
-    // If the supply overflows, `network_of` refuses the genesis below.
-    let supply = old.map_or(&bare, LastCut::old_genesis).supply().unwrap_or(Amount(u64::MAX));
-    let genesis = with_settings(bare, description, supply);
-    let (mut genesis, starts) = match old {
-        // Mark the genesis as the old network's successor, and compute each shard's initial state.
-        Some(old) => old.continue_in(genesis)?,
-        None => (genesis, Vec::new()),
-    };
-    genesis.network = derive_network_id(description, &genesis);
-    let (_, genesis_hash) = network_of(&genesis)?;
-    Ok(Founded {
-        genesis,
-        book: AddressBook { genesis_hash, development: false, places, holders },
-        starts,
-    })
+    // If the supply overflows, `network_of` refuses the genesis later.
+    let supply = old.unwrap_or(&bare).supply().unwrap_or(Amount(u64::MAX));
+    let book = AddressBook { genesis_hash: Digest::ZERO, development: false, places, holders };
+    Ok((with_settings(bare, description, supply), book))
 }
 
 /// Picks an operator and one of that operator's replicas for each seat, both by index.
@@ -184,6 +206,14 @@ fn with_settings(genesis: Genesis, description: &Description, supply: Amount) ->
     }
 }
 
+/// Hashes a genesis with the parts of its description that it does not contain.
+fn fingerprint(description: &Description, unnumbered: &Genesis) -> Digest {
+    let operators: Vec<_> =
+        description.operators.iter().map(|(operator, _)| operator.digest()).collect();
+    let all = ("network number", description.name.to_string(), operators, unnumbered.file_digest());
+    hash::hash_of(Domain::GenesisFile, &all)
+}
+
 /// Derives the network's number (its `NetworkId`) by hashing the description and the genesis. A
 /// restart never gets the number of an earlier network that it continues.
 ///
@@ -191,17 +221,12 @@ fn with_settings(genesis: Genesis, description: &Description, supply: Amount) ->
 /// numbers. The number also makes the genesis hash depend on the operators' names and addresses,
 /// which the genesis itself does not contain.
 fn derive_network_id(description: &Description, unnumbered: &Genesis) -> NetworkId {
-    let operators: Vec<_> =
-        description.operators.iter().map(|(operator, _)| operator.digest()).collect();
-    let all = ("network number", description.name.to_string(), operators, unnumbered.file_digest());
-    let [a, b, c, d, ..] = hash::hash_of(Domain::GenesisFile, &all).0;
+    let [a, b, c, d, ..] = fingerprint(description, unnumbered).0;
     // Each kind of network has its own range of numbers, into which `number_from` maps the hash.
     let mut numbers = (0..=u32::MAX).map(|step| {
         description.kind.number_from(u32::from_le_bytes([a, b, c, d]).wrapping_add(step))
     });
-    let is_new = |number: &NetworkId| {
-        unnumbered.ancestors().iter().all(|ancestor| ancestor.network != *number)
-    };
+    let is_new = |number: &NetworkId| unnumbered.ancestor(*number).is_none();
     numbers.find(is_new).expect("a network has fewer ancestors than its kind has numbers")
 }
 

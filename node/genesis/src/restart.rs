@@ -7,18 +7,20 @@
 //! | file | mark | body |
 //! | --- | --- | --- |
 //! | `SHARD-SEAT-HASH.export` | `smt-export 1` | the old genesis file as a byte string, and an [`Export`] |
-//! | `start/SHARD.state` | `smt-start 1` | the shard's [`Contents`] |
+//! | `start/SHARD.state` | `smt-start 1` | the shard's [`Contents`](smt_ledger::Contents) |
+//! | `start/OLD-SHARD.epoch` | `smt-last-epoch 1` | the old shard's [`LastEpoch`] |
 //!
 //! Each file consists of its *mark* (a first line with the file's type and version), its body in
-//! canonical bytes, and the BLAKE3 hash of both.
+//! canonical bytes, and the BLAKE3 hash of both. Beside them, `start/predecessor.bin` is the old
+//! genesis file.
 
 use crate::{NetworkError, network_of};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_base::durable;
 use smt_base::version::Unsupported;
 use smt_consensus::Network;
-use smt_ledger::{Contents, LedgerError, ShardLedger};
-use smt_restart::{Choices, Evidence, Export, Inputs, LastCut, RestartError};
+use smt_ledger::{LedgerError, ShardLedger};
+use smt_restart::{Choices, Evidence, Export, Inputs, LastCut, LastEpoch, RestartError, Start};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES};
 use smt_types::receipt::MAX_RECEIPT_BYTES;
@@ -31,7 +33,10 @@ use std::path::{Path, PathBuf};
 /// The file name of a restart's report, which is stored next to the new genesis.
 pub const REPORT_FILE: &str = "restart.json";
 
-/// The version of both formats.
+/// The path of the old network's genesis, relative to the directory of the new one.
+pub const PREDECESSOR_FILE: &str = "start/predecessor.bin";
+
+/// The version of all these formats.
 const VERSION: u32 = 1;
 
 /// The file type in the first line of an export.
@@ -39,6 +44,9 @@ const EXPORT: &str = "smt-export";
 
 /// The file type in the first line of a start state.
 const START: &str = "smt-start";
+
+/// The file type in the first line of a last epoch.
+const LAST_EPOCH: &str = "smt-last-epoch";
 
 /// The maximum size of an export or start state, in bytes. The limit is generous, because a shard's
 /// state has to fit into memory anyway.
@@ -126,18 +134,33 @@ pub fn start_path(shard: ShardAddress) -> PathBuf {
     Path::new("start").join(format!("{shard}.state"))
 }
 
-/// Returns the relative path and the bytes of each file that a restart needs beside its genesis:
-/// every shard's start state, and the report on the last cut.
+/// Returns the path of an old shard's last epoch, relative to the directory of the new genesis.
 #[must_use]
-pub fn output_files(
-    genesis: &Genesis,
-    starts: &[Contents],
-    cut: &LastCut,
-) -> Vec<(PathBuf, Vec<u8>)> {
-    let starts = ShardAddress::all(genesis.level)
-        .zip(starts)
-        .map(|(shard, start)| (start_path(shard), pack(START, start)));
-    starts.chain([(REPORT_FILE.into(), cut.report.to_json().into_bytes())]).collect()
+pub fn last_epoch_path(shard: ShardAddress) -> PathBuf {
+    start_path(shard).with_extension("epoch")
+}
+
+/// Returns the relative path and the bytes of each file that a restart needs beside its genesis.
+#[must_use]
+pub fn output_files(genesis: &Genesis, start: &Start, cut: &LastCut) -> Vec<(PathBuf, Vec<u8>)> {
+    let states = ShardAddress::all(genesis.level).zip(&start.states);
+    let states = states.map(|(shard, state)| (start_path(shard), pack(START, state)));
+    let epochs = start.last_epochs.iter();
+    let epochs = epochs.map(|last| (last_epoch_path(last.header.shard), pack(LAST_EPOCH, last)));
+    let others = [
+        (PREDECESSOR_FILE.into(), cut.old_genesis().to_bytes()),
+        (REPORT_FILE.into(), cut.report.to_json().into_bytes()),
+    ];
+    states.chain(epochs).chain(others).collect()
+}
+
+/// Reads an old shard's last epoch, without verifying it.
+///
+/// # Errors
+/// [`FileError`] if the file is missing or damaged.
+pub fn read_last_epoch(path: &Path) -> Result<LastEpoch, FileError> {
+    unpack(LAST_EPOCH, path, &read(path)?)?
+        .ok_or_else(|| FileError::Invalid(path.to_owned(), "is no last epoch".to_owned()))
 }
 
 /// Reads the start state of a shard, verifies it against the genesis, and returns the shard's
@@ -207,12 +230,20 @@ impl Remains {
         let genesis = genesis.map_err(|error| {
             FileError::Invalid(path, format!("has an invalid genesis: {error}"))
         })?;
-        let (network, genesis_hash) = network_of(&genesis)?;
+        let remains = Remains::new(genesis, exports)?;
         let receipts = others.into_iter().map(|(path, bytes)| {
-            read_receipt(&bytes, &network).map_err(|text| FileError::Invalid(path, text))
+            read_receipt(&bytes, &remains.network).map_err(|text| FileError::Invalid(path, text))
         });
-        let receipts = receipts.collect::<Result<_, _>>()?;
-        Ok(Remains { genesis, genesis_hash, network, exports, receipts })
+        Ok(Remains { receipts: receipts.collect::<Result<_, _>>()?, ..remains })
+    }
+
+    /// Collects exports of the network with this genesis, each with a name for messages.
+    ///
+    /// # Errors
+    /// [`FileError::Genesis`].
+    pub fn new(genesis: Genesis, exports: Vec<(String, Export)>) -> Result<Remains, FileError> {
+        let (network, genesis_hash) = network_of(&genesis)?;
+        Ok(Remains { genesis, genesis_hash, network, exports, receipts: Vec::new() })
     }
 
     /// Returns the epoch from which a shard is continued, if the last cut succeeds: that of the

@@ -218,7 +218,7 @@ fn pool_dir(network: &Network) -> PathBuf {
 /// copy of the pool's log, because a restart can lose the log's last entries.
 pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     // This is the id of the network on which the pool was founded, which also names its directory.
-    let founder = network.genesis().pool_origin(network.hash()).network.network;
+    let founder = network.genesis().pool_origin(network.hash()).network;
     if founder == network.id() {
         pool_dir(network)
     } else {

@@ -8,12 +8,14 @@
 //! | --- | --- |
 //! | `seal` | writes the store's epochs to segments, merges small segments, and writes checkpoints of the accounts |
 //! | `index` | maintains the index in the store by which queries search the segments |
+//! | `ancestors` | opens the folders from before restarts of the network, and completes the newest |
 //! | `fill` | fetches the epochs that neither the store nor the archive has, from peers and from web servers |
 //!
 //! The tasks keep no list of pending work. On every pass they compare the files with the store to
 //! find what is left to do, so they recover from a crash, or from an operator's changes to the
 //! files.
 
+pub(crate) mod ancestors;
 mod fill;
 mod index;
 mod seal;
@@ -25,7 +27,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 
-pub use seal::{first_needed, overdue_epochs, seal_the_rest};
+pub use seal::{first_needed, overdue_epochs, seal_all, seal_the_rest};
+
+/// The archive within a state directory, for a node whose operator has named none.
+pub const DEFAULT_DIR: &str = "archive";
 
 /// Where a node keeps its archive, and how it fills it.
 #[derive(Clone, Debug)]
@@ -54,7 +59,7 @@ impl ArchiveSettings {
         mirrors: Vec<Mirror>,
     ) -> Option<ArchiveSettings> {
         let is_prompt = named.is_some();
-        named.or_else(|| keeps_all.then(|| state.join("archive"))).map(|dir| ArchiveSettings {
+        named.or_else(|| keeps_all.then(|| state.join(DEFAULT_DIR))).map(|dir| ArchiveSettings {
             dir,
             is_prompt,
             mirrors,
@@ -62,23 +67,33 @@ impl ArchiveSettings {
     }
 }
 
-/// Starts the two tasks that seal epochs and fetch missing ones. Starts nothing if the replica has
-/// no archive. `disk_reserve_mib` is the disk space that must stay free, and fetching pauses well
-/// before it would use that space.
+/// Starts the tasks that seal and index epochs, and fetch missing ones. Without `settings`, the
+/// node keeps no archive, and only indexes what it has from before a restart. `disk_reserve_mib` is
+/// the disk space that must stay free, and fetching pauses well before it would use that space.
 pub(crate) fn spawn(
     handle: &Arc<ReplicaHandle>,
     peer_book: &Arc<PeerBook>,
-    settings: ArchiveSettings,
+    settings: Option<ArchiveSettings>,
     disk_reserve_mib: u32,
 ) -> Vec<JoinHandle<()>> {
-    let Some(folder) = handle.past.folder.clone() else { return Vec::new() };
-    let sealer = seal::Sealer::new(handle.clone(), folder.clone(), settings.is_prompt);
-    let filler = fill::Filler {
-        handle: handle.clone(),
-        peer_book: peer_book.clone(),
-        folder,
-        mirrors: settings.mirrors,
-        disk_reserve_mib,
-    };
-    vec![tokio::spawn(sealer.run()), tokio::spawn(filler.run())]
+    let mut tasks = Vec::new();
+    if handle.lineage.earlier().next().is_some() {
+        tasks.push(tokio::spawn(index::run_for_ancestors(handle.clone())));
+    }
+    let Some((settings, folder)) = settings.zip(handle.past.folder.clone()) else { return tasks };
+    tasks.push(tokio::spawn(seal::Sealer::new(handle.clone(), folder, settings.is_prompt).run()));
+    for past in handle.lineage.earlier().chain([&handle.past]) {
+        let Some(folder) = past.folder.clone() else { continue };
+        let mirrors = settings.mirrors.iter().map(|mirror| mirror.within(past.subfolder.clone()));
+        let filler = fill::Filler {
+            handle: handle.clone(),
+            peer_book: peer_book.clone(),
+            past: past.clone(),
+            folder,
+            mirrors: mirrors.collect(),
+            disk_reserve_mib,
+        };
+        tasks.push(tokio::spawn(filler.run()));
+    }
+    tasks
 }

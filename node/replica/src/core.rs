@@ -513,8 +513,7 @@ impl Core {
         });
         self.room.set(self.replica.room());
         // Record this thread's heartbeat, and the memory and cuts that are kept for syncing peers.
-        let (behind, uncertified) = (self.replica.behind(), self.replica.uncertified());
-        self.gauges.beat(self.clock.now(), behind, uncertified, self.replica.cut_time_us());
+        self.gauges.beat(self.clock.now(), &self.replica);
         self.gauges.set_serving(self.state_server.held_bytes(), self.state_server.needed_from());
         Ok(())
     }

@@ -2,8 +2,10 @@
 //! without involving the core thread, so both still work if that thread is stuck.
 
 use smt_api::stage::{STAGES_FOLLOWED, Stage};
+use smt_consensus::Replica;
+use smt_ledger::ShardLedger;
 use smt_types::Epoch;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 /// The measurements of a replica. The core thread writes most of them, and the programs thread
@@ -25,6 +27,7 @@ pub struct Gauges {
     uncertified: AtomicU64,
     /// The timestamp of the newest cut, or 0 before the first cut.
     cut_us: AtomicU64,
+    has_ended: AtomicBool,
     /// The total time that the programs thread has worked since the start.
     programs_us: AtomicU64,
     /// The total gas that programs have charged since the start.
@@ -59,6 +62,8 @@ pub struct Pulse {
     pub uncertified: u64,
     /// The timestamp of the newest cut, or 0 before the first.
     pub cut_us: u64,
+    /// Whether the shard has ended for a restart, so that no further cut will come.
+    pub has_ended: bool,
     /// The total time that the programs thread has worked since the start.
     pub programs_us: u64,
     /// The total gas that programs have charged since the start.
@@ -94,6 +99,7 @@ impl Gauges {
             behind: AtomicU64::default(),
             uncertified: AtomicU64::default(),
             cut_us: AtomicU64::default(),
+            has_ended: AtomicBool::default(),
             programs_us: AtomicU64::default(),
             gas: AtomicU64::default(),
             held_bytes: AtomicU64::default(),
@@ -113,11 +119,15 @@ impl Gauges {
     }
 
     /// Records the core thread's heartbeat and progress after a group of inputs.
-    pub(crate) fn beat(&self, now_us: u64, behind: u64, uncertified: u64, cut_us: u64) {
+    pub(crate) fn beat(&self, now_us: u64, replica: &Replica<ShardLedger>) {
         self.beat_us.store(now_us, Ordering::Relaxed);
-        self.behind.store(behind, Ordering::Relaxed);
-        self.uncertified.store(uncertified, Ordering::Relaxed);
-        self.cut_us.store(cut_us, Ordering::Relaxed);
+        self.behind.store(replica.behind(), Ordering::Relaxed);
+        self.uncertified.store(replica.uncertified(), Ordering::Relaxed);
+        self.cut_us.store(replica.cut_time_us(), Ordering::Relaxed);
+        if self.has_ended.swap(replica.has_ended(), Ordering::Relaxed) != replica.has_ended() {
+            let node = replica.me();
+            tracing::warn!(%node, "the shard has ended for a restart, and serves only reads");
+        }
     }
 
     /// Adds the time and gas of one job of the programs thread.
@@ -166,6 +176,7 @@ impl Gauges {
             behind: read(&self.behind),
             uncertified: read(&self.uncertified),
             cut_us: read(&self.cut_us),
+            has_ended: self.has_ended.load(Ordering::Relaxed),
             programs_us: read(&self.programs_us),
             gas: read(&self.gas),
             held_bytes: read(&self.held_bytes),

@@ -10,6 +10,7 @@ use crate::events::Events;
 use crate::folded::{Folded, Received};
 use crate::gauges::{Gauges, Pulse};
 use crate::job::{Job, Question, Taken, Unavailable};
+use crate::lineage::Lineage;
 use crate::operations::{Outcome, Unchecked};
 use crate::past::Past;
 use crate::payments::Payments;
@@ -125,10 +126,12 @@ pub struct ReplicaHandle {
     /// The sizes of the node's caches.
     pub caches: CacheSizes,
     /// The epochs that the replica has in its store and in its archive.
-    pub past: Past,
-    /// Whether the operator has explicitly configured an archive. If so, the newest epochs are
-    /// written to it when the node shuts down.
-    pub(crate) seals_promptly: bool,
+    pub past: Arc<Past>,
+    /// The same, together with the epochs from before restarts of the network.
+    pub lineage: Lineage,
+    /// The top directory of the archive, if the operator has named one. The newest epochs are then
+    /// sealed every few seconds, and when the node shuts down.
+    pub archive_dir: Option<std::path::PathBuf>,
 }
 
 impl ReplicaHandle {

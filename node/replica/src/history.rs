@@ -38,6 +38,8 @@ pub struct HistoryEntry {
     pub refusal: Option<(String, String)>,
     /// Whether the entry is the sum of a cut's fees. The counterparty is then the account itself.
     pub collected: bool,
+    /// Whether a restart has changed the balance. The counterparty is then the account itself.
+    pub adjusted: bool,
 }
 
 /// Maximum size of a history row's value, in bytes.
@@ -76,10 +78,9 @@ impl<'a> HistoryReader<'a> {
             }
             // A payment by an object of this shard. No batch contains it, so the row does.
             HistoryRow::Paid(credit) => Some(entry_for(&credit, out, epoch)),
-            HistoryRow::Fees(account, amount) => Some(HistoryEntry {
-                collected: true,
-                ..entry_for(&Credit::of_fees(account, epoch, amount), out, epoch)
-            }),
+            HistoryRow::Fees(fees) => {
+                Some(HistoryEntry { collected: true, ..entry_for(&fees, out, epoch) })
+            }
         }
     }
 }
@@ -123,6 +124,8 @@ pub fn archived(
         body.credits.iter().partition(|credit| shard.contains(&credit.payer));
     let (fees, sent): (Vec<&Credit>, Vec<&Credit>) =
         own.into_iter().partition(|credit| credit.is_fees_of(shard));
+    let (adjustments, sent): (Vec<&Credit>, Vec<&Credit>) =
+        sent.into_iter().partition(|credit| credit.adjustment().is_some());
     for (credit, number) in
         arrived.into_iter().filter(|credit| credit.has_money()).zip(&mut received)
     {
@@ -135,6 +138,14 @@ pub fn archived(
     for credit in fees.into_iter().filter(|credit| credit.payee == *account) {
         let entry = HistoryEntry { collected: true, ..entry_for(credit, false, epoch) };
         entries.push((stored::received_key(account, epoch, u64::MAX), entry));
+    }
+    for credit in adjustments.into_iter().filter(|credit| credit.payee == *account) {
+        let out = credit.adjustment() < Some(0);
+        let key = match out {
+            true => stored::paid_key(account, epoch, Seq(u64::MAX)),
+            false => stored::received_key(account, epoch, u64::MAX - 1),
+        };
+        entries.push((key, entry_for(credit, out, epoch)));
     }
     entries.sort_by(|(one, _), (other, _)| one.cmp(other));
     entries
@@ -158,5 +169,6 @@ fn entry_for(credit: &Credit, out: bool, epoch: Epoch) -> HistoryEntry {
         returned,
         refusal,
         collected: false,
+        adjusted: credit.adjustment().is_some(),
     }
 }

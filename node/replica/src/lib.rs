@@ -23,7 +23,7 @@
 //! | [`sync`], `fetch` | serve a shard's state, and fetch it when the replica is too far behind |
 //! | [`stream`] | fetches decided cuts for a follower, and for a replica that is behind |
 //! | `follower` | sends the other requests of a follower's core |
-//! | [`past`], [`archiver`] | read old epochs from the store and the archive, and keep the archive complete |
+//! | [`past`], [`lineage`], [`archiver`] | read old epochs from the store and the archive, and keep the archive complete |
 //! | [`caches`] | divides the operator's memory setting among the caches |
 //! | [`disk_space`] | pauses the replica before its disk is full |
 //! | [`recent`] | the newest payments and operations, their rates, and times to `final` |
@@ -57,6 +57,7 @@ pub mod history;
 mod indexer;
 pub mod ingress;
 pub mod job;
+pub mod lineage;
 pub mod operations;
 pub mod past;
 pub mod payments;

@@ -7,65 +7,29 @@
 //! the epoch's compressed *body*: its payments, credits and operations. Epochs are grouped into
 //! *windows* of 256, and a segment never crosses the boundary of a window.
 //!
-//! The store holds an index of the archive in [`Column::Archived`]. The index maps an account's
-//! address, or the id of a payment or operation, to the epochs in which it occurs. So a query opens
-//! only the segments of those epochs. The `archiver` module builds the index from the files.
+//! A `Past` covers one network. `lineage` joins those of a restarted network and its ancestors, and
+//! searches the archive's index.
 
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
 use smt_archive::listing::segment_name;
 use smt_archive::span::{WINDOW_EPOCHS, union};
-use smt_archive::{ArchiveError, Epochs, Folder, Head, Span, Trust, balances, receipt, segment};
+use smt_archive::{ArchiveError, ArchivedNetwork, Epochs, Folder, Head, Span, Trust, segment};
 use smt_base::lock;
 use smt_consensus::{Column, Reader, Write, stored};
 use smt_ledger::history::Body;
 use smt_store::disk::Committed;
-use smt_store::{KeyRange, Order, Store, StoreError};
-use smt_types::proof::{HistoryReceipt, Record};
-use smt_types::{Address, Canonical as _, Digest, Epoch, SnapshotHeader};
+use smt_store::{KeyRange, Order, Store};
+use smt_types::{Canonical as _, Digest, Epoch, Genesis, ShardAddress, SnapshotHeader};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use tracing::error;
 
 /// The number of bytes of a segment that a peer gets in one answer. The last answer can be shorter.
 pub(crate) const PART_BYTES: usize = 1 << 20;
 
-/// Maximum number of archived epochs that are read when searching for one id. An id normally occurs
-/// in one epoch, because only a faulty shard gives the same id to several credits.
-const EPOCHS_OF_ID_MAX: usize = 8;
-
-/// The short form under which the archive's index lists an id or an address. It is the first bytes
-/// of the id, or of the address's hash. A collision only costs a needless read.
-pub(crate) type Tag = [u8; 8];
-
-fn tag_of_id(Digest([a, b, c, d, e, f, g, h, ..]): &Digest) -> Tag {
-    [*a, *b, *c, *d, *e, *f, *g, *h]
-}
-
-/// Returns the tag of an address. The address is hashed, because a payer can choose any bytes as
-/// the payee and could otherwise force collisions.
-fn tag_of_address(address: &Address) -> Tag {
-    tag_of_id(&Digest(*blake3::hash(&address.0).as_bytes()))
-}
-
-/// Returns the tags under which the index lists a cut: the accounts whose balances it has changed,
-/// and the ids of its payments, credits and operations.
-pub(crate) fn tags(decided: &Decided, trust: &Trust) -> Vec<Tag> {
-    // A posting is one change of one account's balance.
-    let postings = balances::postings(decided, trust.fee);
-    let of_money = postings
-        .iter()
-        .flat_map(|posting| [tag_of_id(&posting.id.0), tag_of_address(&posting.account)]);
-    let credits = decided.body.credits.iter().map(|credit| tag_of_id(&credit.payment.0));
-    of_money.chain(credits).chain(decided.body.outcomes().map(|ran| tag_of_id(&ran.id.0))).collect()
-}
-
-/// Returns the key in [`Column::Archived`] that records that `tag` occurs in `epoch`.
-pub(crate) fn index_key(tag: Tag, epoch: u64) -> Vec<u8> {
-    [tag, epoch.to_be_bytes()].concat()
-}
-
-/// The epochs that the archive's index covers. This value is stored in [`Column::Archived`] under
-/// the empty key.
+/// The epochs that the archive's index covers. This value is stored in [`Column::Archived`], under
+/// the empty key or, for an ancestor, under its network number.
 #[derive(Clone, Debug, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub(crate) struct Indexed {
     /// The ranges of epochs that are completely indexed.
@@ -76,21 +40,21 @@ pub(crate) struct Indexed {
 
 impl Indexed {
     /// Reads the value from the store. If it is missing or damaged, no epoch counts as indexed.
-    fn read(reader: &dyn Reader) -> Indexed {
-        let row = reader.get(Column::Archived, &[]);
+    fn read(reader: &dyn Reader, key: &[u8]) -> Indexed {
+        let row = reader.get(Column::Archived, key);
         row.and_then(|row| Indexed::from_bytes(&row, row.len()).ok()).unwrap_or_default()
     }
 
     /// Returns the write that stores this value.
-    pub(crate) fn write(&self) -> Write {
-        stored::put(Column::Archived, Vec::new(), self)
+    pub(crate) fn write(&self, past: &Past) -> Write {
+        stored::put(Column::Archived, past.indexed_key(), self)
     }
 }
 
 /// Returns the last archived epoch that this store has indexed, or `None` if the node has never had
 /// an archive.
 pub fn last_archived(reader: &dyn Reader) -> Option<Epoch> {
-    Indexed::read(reader).runs.last().map(|run| Epoch(run.last))
+    Indexed::read(reader, &[]).runs.last().map(|run| Epoch(run.last))
 }
 
 /// Where a peer's download of a segment continues: the epochs that are left, and the offset in the
@@ -102,6 +66,10 @@ pub struct Past {
     store: Arc<Store>,
     /// The shard's genesis header and committees, against which headers are verified.
     trust: Arc<Trust>,
+    /// The number of epochs that the shard has had in earlier networks.
+    pub(crate) offset: u64,
+    /// The network's subfolder in an archive.
+    pub(crate) subfolder: String,
     /// The node's archive. It is `None` if the node prunes its history and the operator has
     /// configured no archive.
     pub(crate) folder: Option<Arc<Folder>>,
@@ -116,15 +84,32 @@ pub struct Past {
 }
 
 impl Past {
-    pub(crate) fn new(store: Arc<Store>, trust: Arc<Trust>, folder: Option<Arc<Folder>>) -> Past {
-        Past {
+    /// Opens the past of the shard of `network` that contains `shard`. `archive` is the top
+    /// directory of the node's archive, if it has one.
+    ///
+    /// # Errors
+    /// As for [`Folder::open`].
+    pub fn open(
+        store: Arc<Store>,
+        network: &ArchivedNetwork,
+        shard: ShardAddress,
+        archive: Option<&Path>,
+    ) -> Result<Past, ArchiveError> {
+        let (trust, subfolder) = (Arc::new(network.trust(shard)), network.subfolder());
+        let open = |root: &Path| {
+            Folder::open(&root.join(&subfolder), network.genesis.clone(), trust.clone())
+        };
+        let earlier = network.genesis.ancestors().iter().filter_map(|old| old.end_of(shard));
+        Ok(Past {
             store,
+            folder: archive.map(open).transpose()?.map(Arc::new),
             trust,
-            folder,
+            offset: earlier.map(|(_, last)| last.epoch.0).sum(),
+            subfolder,
             unreadable: Mutex::default(),
             last_cut: Mutex::default(),
             last_frame: Mutex::default(),
-        }
+        })
     }
 
     fn reader(&self) -> Committed<'_> {
@@ -135,13 +120,10 @@ impl Past {
     /// excludes epochs that were pruned, skipped by state sync, or found damaged. Each range is
     /// shortened so that it ends with a certified header.
     pub fn in_store(&self) -> Epochs {
-        let reader = self.reader();
-        // `Column::Parts` is keyed by epoch, so its last key gives the newest executed cut.
-        let newest = self
-            .store
-            .scan(Column::Parts, &KeyRange::all(), Order::Descending, 1)
-            .unwrap_or_default();
-        let decided = newest.first().and_then(|(key, _)| stored::number_of(key)).unwrap_or(0);
+        if self.trust.last.is_some() {
+            return Epochs::new();
+        }
+        let (reader, decided) = (self.reader(), self.newest());
         // `thinned` is the first epoch that pruning has left complete. Start one epoch later,
         // because a segment also needs the header before its first epoch.
         let kept = Span { first: stored::thinned(&reader).0.saturating_add(1), last: decided };
@@ -159,13 +141,17 @@ impl Past {
     }
 
     /// Returns the epochs that the archive's files contain.
-    fn in_files(&self) -> Epochs {
+    pub fn in_files(&self) -> Epochs {
         self.folder.as_ref().map(|folder| folder.listing().epochs()).unwrap_or_default()
     }
 
     /// Returns which epochs the archive's index covers.
     pub(crate) fn indexed(&self) -> Indexed {
-        Indexed::read(&self.reader())
+        Indexed::read(&self.reader(), &self.indexed_key())
+    }
+
+    fn indexed_key(&self) -> Vec<u8> {
+        self.trust.last.map_or(Vec::new(), |_| self.trust.genesis.network.to_bytes())
     }
 
     /// Returns the archived epochs that queries can use, which are the indexed ones. An epoch is
@@ -184,6 +170,9 @@ impl Past {
     pub fn missing(&self) -> Vec<Span> {
         let Some(folder) = &self.folder else { return Vec::new() };
         let (listing, stored) = (folder.listing(), self.in_store());
+        if self.trust.last.is_some() {
+            return folder.extent().without(&listing.epochs());
+        }
         // The archive should reach from the first epoch that it keeps to the store's newest epoch,
         // and at least cover all epochs before `first_kept`, which the store has pruned or skipped.
         let last = stored
@@ -212,8 +201,11 @@ impl Past {
         archived.map_or(stored_from, |first| Epoch(if first > 1 { first } else { 0 }))
     }
 
-    /// Returns the newest epoch whose header the store has.
+    /// Returns the newest epoch whose header the store has, or an ancestor's last epoch.
     pub fn newest(&self) -> u64 {
+        if let Some(last) = self.trust.last {
+            return last.epoch.0;
+        }
         let rows = self.store.scan(Column::OwnHeader, &KeyRange::all(), Order::Descending, 1);
         rows.unwrap_or_default().first().and_then(|(key, _)| stored::number_of(key)).unwrap_or(0)
     }
@@ -228,14 +220,16 @@ impl Past {
             let folder = self.folder.as_ref().filter(|_| self.searchable().contains(&epoch))?;
             Some(folder.segment_of(epoch).ok()?.head().cut(epoch)?.header.clone())
         };
-        stored::own_header(&self.reader(), Epoch(epoch)).map(|own| own.header).or_else(archived)
+        let stored = || stored::own_header(&self.reader(), Epoch(epoch)).map(|own| own.header);
+        self.trust.last.map_or_else(stored, |_| None).or_else(archived)
     }
 
     /// Returns the digest of the header of `epoch` in this node's own chain of headers. The next
     /// header is enough for that, because it names its predecessor.
     pub fn digest_of(&self, epoch: u64) -> Option<Digest> {
         let named = || Some(self.header(epoch.checked_add(1)?)?.predecessor);
-        self.header(epoch).map(|header| header.digest()).or_else(named)
+        let last = self.trust.last.filter(|last| last.epoch.0 == epoch).map(|last| last.digest);
+        last.or_else(|| Some(self.header(epoch)?.digest())).or_else(named)
     }
 
     /// Calls `read` on the segment that contains `epoch`. If the file turns out to be damaged, it
@@ -374,7 +368,7 @@ impl Past {
             // Verify the body against the commitments in the epoch's header.
             Expected::of(&head, epoch)?.verify(Body::stored(Epoch(epoch), &self.reader())?).ok()
         };
-        let decided = Arc::new(match from_store() {
+        let decided = Arc::new(match self.trust.last.map_or_else(from_store, |_| None) {
             Some(decided) => decided,
             None if self.searchable().contains(&epoch) => {
                 self.in_segment(epoch, |segment| segment.read(epoch))?
@@ -385,72 +379,8 @@ impl Past {
         Ok(decided)
     }
 
-    /// Returns up to `limit` archived epochs of `span` in which an account has paid or was paid.
-    ///
-    /// # Errors
-    /// [`StoreError`] if the index cannot be read.
-    pub fn epochs_of(
-        &self,
-        account: &Address,
-        span: Span,
-        order: Order,
-        limit: usize,
-    ) -> Result<Vec<u64>, StoreError> {
-        self.epochs_with(tag_of_address(account), span, order, limit)
-    }
-
-    /// Returns up to `limit` epochs of `span` that the index lists under `tag`, in the given order.
-    fn epochs_with(
-        &self,
-        tag: Tag,
-        span: Span,
-        order: Order,
-        limit: usize,
-    ) -> Result<Vec<u64>, StoreError> {
-        if self.folder.is_none() || span.count() == 0 {
-            return Ok(Vec::new());
-        }
-        let range = KeyRange::all()
-            .from(&index_key(tag, span.first))
-            .before(&index_key(tag, span.last.saturating_add(1)));
-        let rows = self.store.scan(Column::Archived, &range, order, limit)?;
-        Ok(rows.iter().filter_map(|(key, _)| stored::number_of(key)).collect())
-    }
-
-    /// Returns the archived epochs that the index lists for this id, newest first. Recent epochs,
-    /// for which the store still has all payments, are left out.
-    fn epochs_of_id(&self, id: &Digest) -> Vec<u64> {
-        let older = Span { first: 1, last: stored::first_kept(&self.reader()).0.saturating_sub(1) };
-        self.epochs_with(tag_of_id(id), older, Order::Descending, EPOCHS_OF_ID_MAX)
-            .unwrap_or_default()
-    }
-
-    /// Returns whether [`Past::find`] could find this id. The check is cheap, because it reads no
-    /// archive file.
-    pub fn may_have(&self, id: &Digest) -> bool {
-        self.folder.is_some() && !self.epochs_of_id(id).is_empty()
-    }
-
-    /// Searches the archive for the payment, credit or operation with this id, and returns its cut
-    /// and its record. Recent epochs, for which the store still has all payments, are not searched.
-    pub fn find(&self, id: &Digest) -> Option<(Arc<Decided>, Record)> {
-        self.epochs_of_id(id).into_iter().find_map(|epoch| {
-            let decided = self.read(epoch).ok()?;
-            decided.body.record(id).map(|record| (decided, record))
-        })
-    }
-
-    /// Builds the history receipt for the archived payment, credit or operation with this id.
-    /// Returns `None` if there is no such record, or if `is_wanted` rejects it.
-    pub fn receipt(
-        &self,
-        id: &Digest,
-        is_wanted: impl FnOnce(&Record) -> bool,
-    ) -> Option<HistoryReceipt> {
-        let (decided, record) = self.find(id).filter(|(_, record)| is_wanted(record))?;
-        self.in_segment(decided.cut.epoch(), |segment| {
-            Ok(receipt::receipt(segment.head(), &decided, record))
-        })
-        .ok()?
+    /// Returns the genesis of the archive's network, if there is an archive.
+    pub fn genesis(&self) -> Option<&Arc<Genesis>> {
+        self.folder.as_deref().map(Folder::genesis)
     }
 }

@@ -22,6 +22,7 @@ use crate::hierarchy::{self, HierarchyTask};
 use crate::indexer::Indexer;
 use crate::ingress::{self, Answerer};
 use crate::job::Job;
+use crate::lineage::Lineage;
 use crate::operations::{self, Waiting};
 use crate::past::Past;
 use crate::payments::{Payments, Replies};
@@ -31,7 +32,7 @@ use crate::signature_cache::SignatureCache;
 use crate::stream::Stream;
 use crate::sync::StateServer;
 use smt_archive::balances::Balances;
-use smt_archive::{ArchiveError, Folder, Trust};
+use smt_archive::{ArchiveError, ArchivedNetwork};
 use smt_base::clock::Clock;
 use smt_consensus::replica::Voting;
 use smt_consensus::verify::Gate;
@@ -190,8 +191,9 @@ pub struct Opened {
     from: StartReplica,
     store: Arc<Store>,
     replica: Replica<ShardLedger>,
-    /// The reader for past epochs in the store and the archive.
-    past: Past,
+    /// The readers for past epochs in the store and the archive.
+    past: Arc<Past>,
+    lineage: Lineage,
 }
 
 impl Opened {
@@ -317,8 +319,19 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         Replica::recover(config, Box::new(from.secrets.clone()), ledger, &disk, from.clock.now())
             .ok_or(StartError::NoSuchReplica(node))?;
     readable(&disk)?;
-    let past = open_past(&from, store.clone(), replica.ledger())?;
-    Ok(Opened { from, store, replica, past })
+    let network = ArchivedNetwork {
+        genesis: from.genesis.clone(),
+        hash: from.genesis_hash,
+        network: from.network.clone(),
+        ended: None,
+    };
+    let past = Arc::new(open_past(&from, &network, store.clone(), replica.ledger())?);
+    let default = from.dir.join(archiver::DEFAULT_DIR);
+    let archives = [default.as_path(), from.archive.as_ref().map_or(&default, |own| &own.dir)];
+    let earlier =
+        archiver::ancestors::open(&network, node.shard, &store, archives, &from.genesis_dir)?;
+    let lineage = Lineage::new(store.clone(), &network, node.shard, past.clone(), earlier);
+    Ok(Opened { from, store, replica, past, lineage })
 }
 
 /// Loads the shard's start state if this is a restarted network. Only replicas seated at genesis
@@ -368,16 +381,13 @@ fn start_accounts(from: &StartReplica, ledger: &ShardLedger) -> Option<CutAccoun
 /// Creates the reader for past epochs, and opens the archive's folder if the node has an archive.
 fn open_past(
     from: &StartReplica,
+    network: &ArchivedNetwork,
     store: Arc<Store>,
     ledger: &ShardLedger,
 ) -> Result<Past, StartError> {
-    let trust = Arc::new(
-        Trust::new(&from.network, from.node.shard).ok_or(StartError::NoSuchReplica(from.node))?,
-    );
-    let Some(ArchiveSettings { dir, is_prompt, .. }) = &from.archive else {
-        return Ok(Past::new(store, trust, None));
-    };
-    let folder = Folder::open(dir, from.genesis.clone(), trust.clone())?;
+    let archive = from.archive.as_ref();
+    let past = Past::open(store, network, from.node.shard, archive.map(|it| it.dir.as_path()))?;
+    let Some((folder, archive)) = past.folder.as_ref().zip(archive) else { return Ok(past) };
     let listing = folder.listing();
     // `start` is the first epoch that the archive keeps, so up to 1 nothing has been pruned.
     if listing.start <= 1 && listing.checkpoints.is_empty() {
@@ -385,16 +395,16 @@ fn open_past(
         // epoch. Save the start state as the checkpoint of epoch 0, or no balance could be proven
         // before the first regular checkpoint.
         if let Some(start) = start_accounts(from, ledger) {
-            Balances::save_start(&folder, &start.accounts)?;
+            Balances::save_start(folder, &start.accounts)?;
         }
     }
     drop(listing);
-    if *is_prompt {
+    if archive.is_prompt {
         // The operator has explicitly configured this archive. Write to it now, so that the
         // operator learns at once if the directory is not writable.
         folder.publish()?;
     }
-    Ok(Past::new(store, trust, Some(Arc::new(folder))))
+    Ok(past)
 }
 
 /// Checks that the loaded ledger has the state root in the header of its epoch, so that a replica
@@ -439,7 +449,7 @@ pub async fn start(
     view: Arc<NetworkView>,
     answer: impl FnOnce(&Arc<ReplicaHandle>) -> Answerer,
 ) -> Result<Started, StartError> {
-    let Opened { from, store, replica, past } = opened;
+    let Opened { from, store, replica, past, lineage } = opened;
     let (node, committee) = (replica.me(), replica.committee().clone());
     let lacks_state = lacks_state(&from.genesis, replica.ledger());
     let keypair = keypair_from_seed(&mut from.secrets.identity_seed())
@@ -514,7 +524,7 @@ pub async fn start(
     let status = Arc::new(Mutex::new(status));
     let gauges = Arc::new(Gauges::start());
     // Record a first heartbeat on behalf of the core thread.
-    gauges.beat(from.clock.now(), replica.behind(), replica.uncertified(), replica.cut_time_us());
+    gauges.beat(from.clock.now(), &replica);
     let (objects, live_objects) =
         tokio::sync::watch::channel(replica.ledger().live_objects().clone());
     // Start the queues that verify clients' payments and operations. `hold_max` is the capacity of
@@ -554,7 +564,12 @@ pub async fn start(
         has_histories: from.params.account_histories,
         caches: from.caches,
         past,
-        seals_promptly: from.archive.as_ref().is_some_and(|archive| archive.is_prompt),
+        lineage,
+        archive_dir: from
+            .archive
+            .as_ref()
+            .filter(|archive| archive.is_prompt)
+            .map(|archive| archive.dir.clone()),
     });
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
     // Give the programs threads only a weak reference to the handle. The core thread exits when the
@@ -647,9 +662,7 @@ pub async fn start(
     tasks.push(tokio::spawn(
         Stream { handle: handle.clone(), peer_book: from.peer_book.clone(), clock, epoch_us }.run(),
     ));
-    if let Some(archive) = from.archive {
-        tasks.extend(archiver::spawn(&handle, &from.peer_book, archive, from.disk_reserve_mib));
-    }
+    tasks.extend(archiver::spawn(&handle, &from.peer_book, from.archive, from.disk_reserve_mib));
     if !is_follower {
         let (clock, params) = (from.clock, folding::Params::new(from.params.epoch_us));
         let signer = Box::new(from.secrets.clone());

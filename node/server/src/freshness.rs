@@ -15,7 +15,8 @@
 //! has not yet been compared with the peers' clocks.
 //!
 //! A node that has just started may have a store of any age. So it counts as behind until it has
-//! executed a cut that was made after its start.
+//! executed a cut that was made after its start. The last state of a shard that has ended is never
+//! outdated.
 
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
 use smt_replica::gauges::Pulse;
@@ -53,7 +54,9 @@ impl Behind {
         let age_max_us = age_max_us(epoch_us);
         let stamp_age_us = now_us.saturating_sub(pulse.cut_us);
         let age_us = stamp_age_us.max(pulse.behind.saturating_mul(epoch_us));
-        if pulse.idle_us() > age_max_us {
+        if pulse.has_ended {
+            None
+        } else if pulse.idle_us() > age_max_us {
             Some(Behind::NoCuts { seconds: pulse.idle_us() / 1_000_000 })
         } else if pulse.since_cut_us.is_none() || stamp_age_us > pulse.uptime_us {
             Some(Behind::Starting)

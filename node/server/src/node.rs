@@ -22,7 +22,7 @@ use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_replica::ReplicaHandle;
 use smt_replica::job::Unavailable;
-use smt_replica::past::Past;
+use smt_replica::lineage::Lineage;
 use smt_replica::peers::NetworkView;
 use smt_store::disk::{Committed, Disk};
 use smt_types::header::CertifiedHeader;
@@ -207,40 +207,62 @@ impl Node {
         self.handle.past.first_complete(self.first_in_store())
     }
 
+    /// Returns the running number of an epoch of this network (see [`Lineage`]).
+    pub(crate) fn running(&self, epoch: Epoch) -> u64 {
+        self.handle.lineage.current().offset.saturating_add(epoch.0)
+    }
+
+    /// Returns the error for data that may be older than the running number `first`.
+    pub(crate) fn pruned_before(&self, what: &str, first: u64) -> RpcError {
+        match first.saturating_sub(self.running(Epoch(0))) {
+            0 | 1 => {
+                let text = format!("{what}; this node lacks history from before a restart");
+                RpcError::new(ErrorKind::Pruned, text).with("first_epoch", 1)
+            }
+            epoch => pruned(what, Epoch(epoch)),
+        }
+    }
+
     /// Runs `search` on a getter thread, to find a record that the store no longer has. Skips the
     /// search if the archive's index rules out `id`.
     async fn search_archive<T: Send + 'static>(
         &self,
         id: Digest,
-        search: impl FnOnce(&Past) -> Option<T> + Send + 'static,
+        search: impl FnOnce(&Lineage) -> Option<T> + Send + 'static,
     ) -> Result<Option<T>, RpcError> {
-        if !self.handle.past.may_have(&id) {
+        if !self.handle.lineage.may_have(&id) {
             return Ok(None);
         }
         let handle = self.handle.clone();
         // All queries of the archive wait in one queue, so that they do not hold up getters.
-        getters::run(LineId::Archive, move || search(&handle.past)).await
+        getters::run(LineId::Archive, move || search(&handle.lineage)).await
     }
 
-    /// Runs `read`, which reads headers from the epoch `oldest` on. If the store has deleted that
-    /// header, the work waits in the archive's queue, because opening a segment is costly.
+    /// Runs `read`, which reads headers from the running number `oldest` on. If the store has
+    /// deleted that header, the work waits in the archive's queue, because opening a segment is
+    /// costly.
     pub(crate) async fn read_headers<T: Send + 'static>(
         &self,
         oldest: u64,
-        read: impl FnOnce(&Past) -> T + Send + 'static,
+        read: impl FnOnce(&Lineage) -> T + Send + 'static,
     ) -> Result<T, RpcError> {
-        if oldest >= stored::thinned(&self.committed()).0 {
-            return Ok(tokio::task::block_in_place(|| read(&self.handle.past)));
+        if oldest >= self.running(stored::thinned(&self.committed())) {
+            return Ok(tokio::task::block_in_place(|| read(&self.handle.lineage)));
         }
         let handle = self.handle.clone();
-        getters::run(LineId::Archive, move || read(&handle.past)).await
+        getters::run(LineId::Archive, move || read(&handle.lineage)).await
     }
 
-    /// Returns the payment, credit or operation with this id, and its epoch, from the archive.
-    /// Epochs that the store still has are not searched.
-    pub(crate) async fn archived(&self, id: Digest) -> Result<Option<(Epoch, Record)>, RpcError> {
-        self.search_archive(id, move |past| {
-            past.find(&id).map(|(decided, record)| (decided.cut.header.epoch, record))
+    /// Returns the payment, credit or operation with this id from the archive, with its epoch and
+    /// whether that is from before a restart. Epochs that the store still has are not searched.
+    pub(crate) async fn archived(
+        &self,
+        id: Digest,
+    ) -> Result<Option<(Record, Epoch, bool)>, RpcError> {
+        self.search_archive(id, move |lineage| {
+            let (running, record) = lineage.find(&id)?;
+            let (generation, epoch) = lineage.locate(running);
+            Some((record, Epoch(epoch), generation.last_epoch().is_some()))
         })
         .await
     }
@@ -252,7 +274,7 @@ impl Node {
         id: Digest,
         is_wanted: fn(&Record) -> bool,
     ) -> Result<Option<HistoryReceipt>, RpcError> {
-        self.search_archive(id, move |past| past.receipt(&id, is_wanted)).await
+        self.search_archive(id, move |lineage| lineage.receipt(&id, is_wanted)).await
     }
 
     /// Fails if a cut has voided the payment's slot, so that it has neither a receipt nor a proof.
@@ -265,13 +287,21 @@ impl Node {
     /// Returns the error for a payment that was not found. The error is `pruned` if this node lacks
     /// old epochs, because the payment could be in one of them.
     pub(crate) fn unknown(&self, id: &PaymentId) -> RpcError {
-        match self.first_kept() {
-            Epoch(0) => RpcError::new(
-                ErrorKind::UnknownTransaction,
-                format!("this node does not know payment {id}"),
-            ),
-            first => pruned(&format!("this node does not know payment {id}"), first),
+        let text = format!("this node does not know payment {id}");
+        match self.handle.lineage.first_complete(self.first_in_store()) {
+            1 => RpcError::new(ErrorKind::UnknownTransaction, text),
+            first => self.pruned_before(&text, first),
         }
+    }
+
+    /// Refuses new payments, operations and confirmed reads once the shard has ended.
+    pub(crate) fn check_not_ended(&self) -> Result<(), RpcError> {
+        if !self.handle.pulse().has_ended {
+            return Ok(());
+        }
+        let text = "this network has ended for a restart. Get the new genesis hash from its \
+                    operators, and repeat the request there with the same id";
+        Err(RpcError::new(ErrorKind::Ended, text))
     }
 
     /// Returns the current time in microseconds, corrected by this clock's offset from the peers'
@@ -364,7 +394,14 @@ impl Node {
         {
             self.replace_error_if_behind(error);
         }
-        answer
+        match answer {
+            Err(error) if error.kind == ErrorKind::Pruned && self.handle.lineage.is_indexing() => {
+                let text =
+                    "this node is still reading the history from before the restart; try again";
+                Err(RpcError::new(ErrorKind::Behind, text))
+            }
+            answer => answer,
+        }
     }
 }
 

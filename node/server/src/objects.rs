@@ -36,6 +36,7 @@ use smt_ledger::objects::{
     Attempt, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection, Touched,
 };
 use smt_replica::job::Job;
+use smt_replica::lineage::Lineage;
 use smt_replica::operations::Outcome;
 use smt_replica::peers::forwarded::{Evaluation, Evaluations, Getter, Getters};
 use smt_types::address::Hrp;
@@ -109,9 +110,10 @@ impl Objects {
         }
         // Send the client to another replica instead of holding its call until we have caught up.
         // An outcome that is already stored needs no wait.
-        if self.node.declines_operations()
+        if (self.node.declines_operations() || self.node.handle.pulse().has_ended)
             && stored::outcome(&self.node.committed(), &signed.operation.id()).is_none()
         {
+            self.node.check_not_ended()?;
             self.node.check_fresh()?;
         }
         let (lane, seq) = (signed.operation.lane_id(), signed.operation.seq);
@@ -266,7 +268,7 @@ impl Objects {
         }
         // Only `u64::MAX` means "from the end". Any other ordinal beyond our end is kept, because
         // it may come from a replica that is ahead of this one.
-        let from = if from == u64::MAX { end } else { from };
+        let from = if from == u64::MAX { end } else { self.past_restart(object, from).await? };
         // Return an empty page without querying the core, because subscriptions make this request
         // after every page.
         if from >= end {
@@ -276,10 +278,23 @@ impl Objects {
         let page =
             getters::run(LineId::Scans(object), move || log.page(object, from, ran, limit)).await?;
         page.ok_or_else(|| {
-            let text = "older operations were deleted here, never fetched, or ran before a restart";
+            let text = "older operations were deleted here, never fetched, or ran before a \
+                        restart. `smt_getEpochs` lists them at a node with an archive";
             node::pruned(text, self.node.first_in_store())
                 .with("first_ordinal", self.first_position().map_or(end, |first| ordinal(first, 0)))
         })
+    }
+
+    /// Moves an ordinal from before a restart to the beginning of this network's log, if the object
+    /// has no operation in between.
+    async fn past_restart(&self, object: Address, from: u64) -> Result<u64, RpcError> {
+        let start = self.node.view.genesis.start_of(self.node.id().shard);
+        let first = start.map_or(0, |start| ordinal(start.position.saturating_add(1), 0));
+        if from >= first {
+            return Ok(from);
+        }
+        let read = move |lineage: &Lineage| lineage.has_no_calls_from(&object, from);
+        Ok(if self.node.read_headers(0, read).await? { first } else { from })
     }
 
     /// Returns the position from which the store has all entries of the log, if it has any.
@@ -679,6 +694,8 @@ impl Objects {
     /// Waits until this replica has run every operation whose outcome any replica has reported
     /// before this call.
     async fn confirm(&self) -> Result<(), RpcError> {
+        // The next network may have changed the object since.
+        self.node.check_not_ended()?;
         let late = |_| {
             RpcError::new(
                 ErrorKind::Timeout,

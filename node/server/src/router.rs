@@ -216,8 +216,11 @@ impl Router {
     /// to build a receipt. But it answers itself if its archive may have the payment.
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let shard = params.id.shard(self).await?;
-        let can_answer =
-            if self.node.handle.past.may_have(&PaymentId::from(params.id).0) { CUTS } else { LIVE };
+        let can_answer = if self.node.handle.lineage.may_have(&PaymentId::from(params.id).0) {
+            CUTS
+        } else {
+            LIVE
+        };
         let answer = self.answer_in::<methods::GetReceipt>(shard, can_answer, params.clone()).await;
         self.retry_if_pruned::<methods::GetReceipt>(shard, &params, answer).await
     }
@@ -263,6 +266,35 @@ impl Router {
         let outcomes =
             context::within(timeout, self.payments.submit_all(params.payments, wait)).await;
         Ok(schema::SubmittedAll { outcomes: outcomes.into_iter().map(Into::into).collect() })
+    }
+
+    /// Submits a payment. One that was made before a restart gets the answer of any repeated
+    /// payment.
+    async fn submit_transaction(
+        &self,
+        params: schema::SubmitTransaction,
+    ) -> Result<schema::Submitted, RpcError> {
+        let submitted = self.payments.submit(params.payment.clone(), params.wait_for()).await;
+        if submitted.as_ref().is_err_and(|error| error.kind == ErrorKind::WrongNetwork)
+            && let Ok(signed) = smt_api::convert::signed_payment(&params.payment)
+            && self.node.view.genesis.ancestor(signed.payment.network).is_some()
+        {
+            let id = signed.payment.id().into();
+            let shard = signed.payment.payer.address().shard(self.node.level());
+            if let Ok(found) =
+                self.answer_in::<methods::GetReceipt>(shard, CUTS, schema::ById { id }).await
+            {
+                let (stage, receipt) = (schema::Stage::Credited, Some(found.receipt));
+                return Ok(schema::Submitted {
+                    id,
+                    stage,
+                    shard: shard.into(),
+                    epoch: None,
+                    receipt,
+                });
+            }
+        }
+        submitted
     }
 
     /// Submits a signed operation to its object's shard, and waits for the result. If a remote
@@ -622,6 +654,7 @@ implement!(Local::answer(router, params) {
     GetPeers => router.status.get_peers(params),
     GetBootnodes => router.status.get_bootnodes(params),
     GetDevelopmentAccounts => router.status.get_development_accounts(params),
+    CopyStore => router.committee.copy_store(params),
     GetSeats => router.committee.get_seats(params),
     GetEvidence => router.committee.get_evidence(params),
     GetGenesis => router.genesis.get_genesis(params),
@@ -630,10 +663,7 @@ implement!(Local::answer(router, params) {
 });
 
 implement!(Routed::call(router, params) {
-    SubmitTransaction => context::within(
-        params.timeout(),
-        router.payments.submit(params.payment.clone(), params.wait_for())
-    ),
+    SubmitTransaction => context::within(params.timeout(), router.submit_transaction(params)),
     SubmitTransactions => router.submit_transactions(params),
     SubmitOperation => context::within(params.timeout(), router.submit_operation(params.operation)),
     CallFaucet => context::within(params.timeout(), router.faucet.call(params)),

@@ -8,7 +8,7 @@
 //! New keys for a seat begin with a *request*, a file with the new public keys. Operators
 //! authenticate it by the key's short *fingerprint*, which they get over a separate channel.
 
-mod node;
+pub(crate) mod node;
 pub(super) mod shard;
 
 use super::status::Asked;

@@ -9,7 +9,8 @@
 //! (`Span`) of epochs.
 
 use super::common::{
-    Dates, Local, Moment, Pinned, Progress, check_new, digest, explain, moment, print,
+    Dates, Local, Moment, Pinned, Progress, check_new, digest, explain, generations, is_empty,
+    moment, print,
 };
 use crate::admin::table::columns;
 use crate::wallet::commands::{account_of, wallet_dir};
@@ -17,7 +18,7 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
 use serde_json::{Value, json};
 use smt_archive::rows::time_text;
-use smt_archive::statement::{Movement, ProvenLine, Statement};
+use smt_archive::statement::{Movement, Part, Proven, ProvenLine, Statement};
 use smt_archive::{ArchiveError, Cut, Folder, Span, receipt};
 use smt_base::output::say;
 use smt_types::credit::Credit;
@@ -26,6 +27,7 @@ use smt_types::{Address, Canonical as _, Digest, Genesis};
 use smt_wallet::keyring::Keyring;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Write the receipt of an archived payment or operation.
 ///
@@ -59,9 +61,7 @@ impl MakeReceipt {
                 Span { first: epoch, last: epoch }.within(listing.extent())
             });
             gaps.extend(
-                span.without(&listing.epochs())
-                    .iter()
-                    .map(|gap| format!("; shard {shard} lacks {gap}")),
+                span.without(&listing.epochs()).iter().map(|gap| format!("; {folder} lacks {gap}")),
             );
             let Some(found) =
                 self.search(&folder, span).map_err(|error| explain(&folder, error))?
@@ -87,11 +87,10 @@ impl MakeReceipt {
     fn search(&self, folder: &Folder, span: Span) -> Result<Option<HistoryReceipt>, ArchiveError> {
         let progress = Progress::new("searching", folder, span.last);
         for epoch in span.among(&folder.listing().epochs()).into_iter().flat_map(Span::epochs) {
-            let segment = folder.segment_of(epoch)?;
-            let decided = segment.read(epoch)?;
+            let decided = folder.segment_of(epoch)?.read(epoch)?;
             if let Some(record) = decided.body.record(&self.id) {
                 decided.check_payers(folder.trust()).map_err(folder.invalid())?;
-                return Ok(receipt::receipt(segment.head(), &decided, record));
+                return receipt::receipt(folder, &decided, record).map(Some);
             }
             progress.reach(epoch);
         }
@@ -183,18 +182,22 @@ impl MakeStatement {
             );
         }
         let shard = account.shard(known.genesis.level);
-        let folder = known.folder(&self.dir, shard)?;
+        let all = generations(&known, &self.dir, &[shard])?;
         ensure!(
-            folder.listing().extent().last > 0,
+            !all.iter().flatten().all(is_empty),
             "the account lives in shard {shard}, and {} has no segments of it",
             self.dir.display()
         );
-        let span = self.dates.span(&folder)?;
-        let progress = Progress::new("replaying", &folder, span.last);
-        let statement = Statement::make(&folder, account, span, &|epoch| progress.reach(epoch))
-            .map_err(|error| explain(&folder, error))?;
-        drop(progress);
-        let report = report(&statement, &self.pinned, &self.dir, self.format)?;
+        let make = |(folder, span): (&Folder, Span)| {
+            let progress = Progress::new("replaying", folder, span.last);
+            Part::make(folder, account, span, &|epoch| progress.reach(epoch))
+                .map_err(|error| explain(folder, error))
+        };
+        let parts =
+            self.dates.spans(&all, true)?.into_iter().map(make).collect::<anyhow::Result<_>>()?;
+        let statement = Statement { genesis: known.genesis.to_bytes(), account, parts };
+        let proven = statement.verify(&known).map_err(ArchiveError::invalid(self.dir.display()))?;
+        let report = report(account, &proven, self.format)?;
         write(&self.out, &statement.to_file())?;
         print(&report)
     }
@@ -230,34 +233,37 @@ impl VerifyStatement {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let read = std::fs::File::open(&self.file).and_then(|mut file| Statement::read(&mut file));
         let statement = read.map_err(ArchiveError::file(&self.file))?;
-        let report = report(&statement, &self.pinned, &self.file, self.format)?;
-        self.check_scope(&statement)?;
-        print(&report)
+        let known = self.pinned.check(&statement.genesis, &self.file.display())?;
+        let proven =
+            statement.verify(&known).map_err(ArchiveError::invalid(self.file.display()))?;
+        self.check_scope(&statement, &proven)?;
+        print(&report(statement.account, &proven, self.format)?)
     }
 
     /// Checks that a verified statement has the account and the period that the user expects.
-    fn check_scope(&self, statement: &Statement) -> anyhow::Result<()> {
-        let genesis = self.pinned.check(&statement.genesis, &self.file.display())?.genesis;
+    fn check_scope(&self, statement: &Statement, proven: &Parts<'_>) -> anyhow::Result<()> {
+        let (first, last) = ends(&statement.parts)?;
+        let ((oldest, _), (genesis, _)) = ends(proven)?;
         if let Some(text) = &self.account {
-            let wanted = self.wallet.account(text, &genesis).context("--account")?;
+            let wanted = self.wallet.account(text, genesis).context("--account")?;
             ensure!(
                 statement.account == wanted,
                 "the statement is of {}, not of --account {text}",
                 statement.account.to_bech32(genesis.hrp())
             );
         }
-        for (flag, verb, boundary, time_us) in [
-            ("--from", "opens", &statement.opening, self.from.map(|from| from.begins_us)),
-            ("--to", "closes", &statement.closing, self.to.map(|to| to.ends_us)),
+        for (flag, verb, boundary, genesis, time_us) in [
+            ("--from", "opens", &first.opening, oldest, self.from.map(|from| from.begins_us)),
+            ("--to", "closes", &last.closing, genesis, self.to.map(|to| to.ends_us)),
         ] {
             let Some(time_us) = time_us else { continue };
             ensure!(
-                boundary.is_last_before(time_us, &genesis),
+                boundary.is_last_before(time_us, genesis),
                 "the statement does not match {flag}: it {verb} at {}, and does not prove that \
                  this is the last cut before {}. Ask for a statement with the same {flag}",
                 match boundary.head.cut(boundary.epoch).filter(|cut| cut.epoch() > 0) {
                     Some(cut) => time_text(cut.time_us()),
-                    None => beginning(&genesis).to_owned(),
+                    None => beginning(genesis).to_owned(),
                 },
                 time_text(time_us)
             );
@@ -274,22 +280,21 @@ fn beginning(genesis: &Genesis) -> &'static str {
     if genesis.predecessor.is_some() { "the network's restart" } else { "the genesis" }
 }
 
-/// Verifies a statement against the trusted genesis hash in `pinned`, and formats what it proves as
-/// a table, JSON or CSV. `origin` is the path to name in errors.
-fn report(
-    statement: &Statement,
-    pinned: &Pinned,
-    origin: &Path,
-    format: Format,
-) -> anyhow::Result<String> {
-    let known = pinned.check(&statement.genesis, &origin.display())?;
-    let (hrp, shard) = (known.genesis.hrp(), statement.account.shard(known.genesis.level));
-    // `trust` has the shard's genesis header and first committee, from which verification starts.
-    let trust = known.trust(shard)?;
-    let proven = statement.verify(&trust).map_err(ArchiveError::invalid(origin.display()))?;
+/// The genesis of each part of a verified statement, with what the part proves.
+type Parts<'a> = [(Arc<Genesis>, Proven<'a>)];
+
+fn ends<T>(parts: &[T]) -> anyhow::Result<(&T, &T)> {
+    parts.first().zip(parts.last()).context("the statement is empty")
+}
+
+/// Formats what the statement of `account` proves as a table, JSON or CSV.
+fn report(account: Address, parts: &Parts<'_>, format: Format) -> anyhow::Result<String> {
+    let ((oldest, first), (newest, last)) = ends(parts)?;
+    let hrp = newest.hrp();
     let end = |(cut, account): (&Cut, Account)| {
         let time = (cut.epoch() > 0).then(|| time_text(cut.time_us()));
         json!({
+            "network": cut.header.network.to_string(),
             "epoch": cut.epoch().to_string(),
             "time": time,
             "balance": account.balance.to_string(),
@@ -297,24 +302,27 @@ fn report(
         })
     };
     // The id of a reply is derived from the id of the payment that it answers.
-    let by_reply: BTreeMap<_, _> = proven
-        .lines
-        .iter()
-        .filter_map(|line| match line.movement {
+    let all = || parts.iter().flat_map(|(_, part)| part.lines.iter().map(move |line| (part, line)));
+    let by_reply: BTreeMap<_, _> = all()
+        .filter_map(|(_, line)| match line.movement {
             Movement::Payment(signed) => Some(signed.payment.id()),
             Movement::Credit(_) | Movement::Void(_) => None,
         })
         .map(|id| (id.reply(), id))
         .collect();
-    let line = |line: &ProvenLine<'_>| {
+    let line = |(part, line): (&Proven<'_>, &ProvenLine<'_>)| {
+        let header = &part.closing.0.header;
         let (kind, credit) = match line.movement {
             // The account has made this payment, or received it from a key of the same shard.
             Movement::Payment(signed) => (
                 if line.change <= 0 { "paid" } else { "received" },
                 Some(Credit::of_payment(&signed.payment)),
             ),
+            Movement::Credit(credit) if credit.adjustment().is_some() => {
+                ("adjusted", Some(credit.clone()))
+            }
             // The account is the shard's fee account, and has collected a cut's fees.
-            Movement::Credit(credit) if credit.is_fees_of(shard) => {
+            Movement::Credit(credit) if credit.is_fees_of(header.shard) => {
                 ("collected", Some(credit.clone()))
             }
             // The money comes from another shard or from an object, whose reply can return a
@@ -333,10 +341,11 @@ fn report(
             Movement::Credit(credit) => credit.seq,
             Movement::Void(seq) => *seq,
         };
-        let fee = if line.change < 0 { trust.fee.0 } else { 0 };
+        let fee = if kind == "paid" { part.fee.0 } else { 0 };
         let returns = credit.as_ref().and_then(|credit| by_reply.get(&credit.payment));
         json!({
             "date": time_text(line.day_us).get(..10),
+            "network": header.network.to_string(),
             "epoch": line.epoch.to_string(),
             "kind": kind,
             "counterparty": other,
@@ -351,8 +360,8 @@ fn report(
         })
     };
     let (account, opening, closing) =
-        (statement.account.to_bech32(hrp), end(proven.opening), end(proven.closing));
-    let lines: Vec<Value> = proven.lines.iter().map(line).collect();
+        (account.to_bech32(hrp), end(first.opening), end(last.closing));
+    let lines: Vec<Value> = all().map(line).collect();
     if format.json {
         return Ok(json!({
             "ok": true,
@@ -368,10 +377,11 @@ fn report(
     };
     if format.csv {
         const HEADER: &str =
-            "date,epoch,kind,seq,counterparty,amount,fee,change,balance,id,returns,memo";
+            "date,epoch,kind,seq,counterparty,amount,fee,change,balance,id,returns,memo,network";
         let [first, last] = [("opening", &opening), ("closing", &closing)].map(|(kind, end)| {
             json!({
                 "date": text(end, "time").get(..10),
+                "network": text(end, "network"),
                 "epoch": text(end, "epoch"),
                 "kind": kind,
                 "balance": text(end, "balance"),
@@ -384,12 +394,19 @@ fn report(
             });
         return Ok(format!("{HEADER}\n{}", Vec::from_iter(rows).join("\n")));
     }
-    let balance = |end: &Value| {
-        let time = end.get("time").and_then(Value::as_str).unwrap_or(beginning(&known.genesis));
+    let balance = |end: &Value, genesis| {
+        let time = end.get("time").and_then(Value::as_str).unwrap_or(beginning(genesis));
         format!("{} at {time} (epoch {})", text(end, "balance"), text(end, "epoch"))
     };
+    let cells = |line: &Value| {
+        let mut cells = COLUMNS.map(|column| text(line, column));
+        if let ([_, epoch, ..], [_, _, ..]) = (&mut cells, parts) {
+            *epoch += &format!(" of network {}", text(line, "network"));
+        }
+        cells
+    };
     const COLUMNS: [&str; 7] = ["date", "epoch", "kind", "change", "balance", "counterparty", "id"];
-    let rows = lines.iter().map(|line| COLUMNS.map(|column| text(line, column)));
+    let rows = lines.iter().map(cells);
     let listed = if lines.is_empty() {
         "no payments\n".to_owned()
     } else {
@@ -398,7 +415,7 @@ fn report(
     Ok(format!(
         "statement of {account}\nopening balance {}\n\n{listed}\nclosing balance {}\nverified: \
          these are all its payments between these two times",
-        balance(&opening),
-        balance(&closing)
+        balance(&opening, oldest),
+        balance(&closing, newest)
     ))
 }

@@ -1,6 +1,6 @@
 //! Arguments and helpers that the `smt-node archive` commands share.
 //!
-//! An archive is a directory with the network's genesis, and one *folder* of history per shard. A
+//! For each network, an archive has the genesis and one *folder* of history per shard. A
 //! folder holds *segments*, which are files with a range (`Span`) of epochs, and *checkpoints*,
 //! which hold all balances at one epoch. Its *listing* names these files. Its *extent* is the range
 //! from its first to its last epoch, including any gaps.
@@ -9,16 +9,15 @@ use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use jiff::Timestamp;
 use smt_archive::folder::GENESIS;
+use smt_archive::network::subfolder_of;
 use smt_archive::rows::time_text;
-use smt_archive::{ArchiveError, Folder, Span, Trust};
+use smt_archive::{ArchiveError, ArchivedNetwork, Flaw, Folder, Span};
 use smt_base::output::{self, say};
-use smt_consensus::Network;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::{Canonical as _, DecodeError, Digest, Genesis, ShardAddress};
 use std::cell::Cell;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The genesis hash, which is the only thing that the archive commands trust.
@@ -34,12 +33,6 @@ pub(super) fn digest(text: &str) -> Result<Digest, &'static str> {
     Digest::from_hex(smt_base::text::without_0x(text)).ok_or("expected 64 hex digits")
 }
 
-/// A network whose genesis has the hash that the user has given with `--genesis-hash`.
-pub(super) struct VerifiedNetwork {
-    pub(super) genesis: Arc<Genesis>,
-    network: Network,
-}
-
 impl Pinned {
     /// Verifies that the bytes of a genesis file have the pinned hash. `origin` names their source
     /// in errors.
@@ -47,7 +40,7 @@ impl Pinned {
         &self,
         bytes: &[u8],
         origin: &dyn std::fmt::Display,
-    ) -> anyhow::Result<VerifiedNetwork> {
+    ) -> anyhow::Result<ArchivedNetwork> {
         let invalid = || {
             format!(
                 "the genesis in {origin} is damaged; replace it with a copy from any node or \
@@ -58,46 +51,75 @@ impl Pinned {
             Err(DecodeError::Newer(newer)) => bail!("cannot read the genesis in {origin}: {newer}"),
             other => other.with_context(invalid)?,
         };
-        let (network, found) = smt_genesis::network_of(&genesis).with_context(invalid)?;
+        let network = ArchivedNetwork::new(genesis).with_context(invalid)?;
         ensure!(
-            found == self.genesis_hash,
-            "{origin} belongs to the network with genesis {found}, not to {}",
+            network.hash == self.genesis_hash,
+            "{origin} belongs to the network with genesis {}, not to {}",
+            network.hash,
             self.genesis_hash
         );
-        Ok(VerifiedNetwork { genesis: Arc::new(genesis), network })
+        Ok(network)
     }
 
     /// Verifies the genesis of the archive in `dir`.
-    pub(super) fn open(&self, dir: &Path) -> anyhow::Result<VerifiedNetwork> {
-        let path = dir.join(GENESIS);
+    pub(super) fn open(&self, dir: &Path) -> anyhow::Result<ArchivedNetwork> {
+        let restarted = dir.join(subfolder_of(self.genesis_hash)).join(GENESIS);
+        let path = if restarted.exists() { restarted } else { dir.join(GENESIS) };
         let bytes = std::fs::read(&path).with_context(|| {
-            format!("{} is no archive: cannot read {}", dir.display(), path.display())
+            format!(
+                "{} is no archive of this network: cannot read {}",
+                dir.display(),
+                path.display()
+            )
         })?;
         self.check(&bytes, &dir.display())
     }
 }
 
-impl VerifiedNetwork {
-    /// Parses `word`, the value of `--shard`. Returns all shards if the flag is absent.
-    pub(super) fn shards(&self, word: Option<&str>) -> anyhow::Result<Vec<ShardAddress>> {
-        let Some(word) = word else { return Ok(ShardAddress::all(self.genesis.level).collect()) };
-        let shard = smt_api::convert::shard(&word.to_owned().into(), self.genesis.level);
-        Ok(vec![shard.map_err(|error| anyhow::anyhow!("--shard {word}: {}", error.message))?])
-    }
+/// Parses `word`, the value of `--shard`. Returns all shards if the flag is absent.
+pub(super) fn shards(genesis: &Genesis, word: Option<&str>) -> anyhow::Result<Vec<ShardAddress>> {
+    let Some(word) = word else { return Ok(ShardAddress::all(genesis.level).collect()) };
+    let shard = smt_api::convert::shard(&word.to_owned().into(), genesis.level);
+    Ok(vec![shard.map_err(|error| anyhow::anyhow!("--shard {word}: {}", error.message))?])
+}
 
-    /// Returns the root of trust for a shard's files: its genesis header and its first committee.
-    pub(super) fn trust(&self, shard: ShardAddress) -> anyhow::Result<Trust> {
-        Trust::new(&self.network, shard).context("the genesis has no such shard")
-    }
-
-    /// Opens a shard's folder, which may be empty, and learns the shard's committees from its
-    /// newest segment.
-    pub(super) fn folder(&self, dir: &Path, shard: ShardAddress) -> anyhow::Result<Folder> {
-        let folder = Folder::open(dir, self.genesis.clone(), Arc::new(self.trust(shard)?))?;
-        // Ignore an error here. The code that needs this segment will report it.
+/// Opens the folders of `network` that contain the sorted `shards`. They may be empty.
+pub(super) fn folders_of(
+    network: &ArchivedNetwork,
+    dir: &Path,
+    shards: &[ShardAddress],
+) -> anyhow::Result<Vec<Folder>> {
+    let mut own = Vec::from_iter(shards.iter().filter_map(|it| it.prefix(network.genesis.level)));
+    own.dedup();
+    let open = |shard| {
+        let folder = network.folder(dir, shard)?;
+        // The newest segment has the shard's committees. The code that needs it reports an error.
         drop(folder.segment_of(folder.listing().extent().last));
         Ok(folder)
+    };
+    own.into_iter().map(open).collect()
+}
+
+/// The folders that contain some shards, for each network from the newest back to the founding. A
+/// network has none if the archive lacks its genesis.
+pub(super) type Generations = Vec<Vec<Folder>>;
+
+/// Opens the folders that contain `shards`, in `newest` and in all its ancestors.
+pub(super) fn generations(
+    newest: &ArchivedNetwork,
+    dir: &Path,
+    shards: &[ShardAddress],
+) -> anyhow::Result<Generations> {
+    let mut all = vec![folders_of(newest, dir, shards)?];
+    for (old, subfolder) in newest.ancestors() {
+        let network = ArchivedNetwork::read_ancestor(old, &dir.join(subfolder))?;
+        all.push(network.map_or(Ok(Vec::new()), |network| folders_of(&network, dir, shards))?);
     }
+    Ok(all)
+}
+
+pub(super) fn is_empty(folder: &Folder) -> bool {
+    folder.listing().extent().last == 0
 }
 
 /// An archive on this machine, or one of its shards.
@@ -113,43 +135,40 @@ pub(super) struct Local {
 }
 
 impl Local {
-    /// Opens the folders that have segments. Prints a note if shards are missing or pruned.
+    /// Opens the folders that have segments, oldest network first.
     pub(super) fn folders(&self) -> anyhow::Result<Vec<Folder>> {
-        Ok(self.folders_and_missing()?.0)
+        Ok(self.open()?.into_iter().rev().flatten().filter(|folder| !is_empty(folder)).collect())
     }
 
-    /// Like [`Local::folders`], but also returns the wanted shards that have no segments.
-    pub(super) fn folders_and_missing(&self) -> anyhow::Result<(Vec<Folder>, Vec<ShardAddress>)> {
-        let known = self.pinned.open(&self.dir)?;
-        let wanted = known.shards(self.shard.as_deref())?;
-        let present = wanted.iter().filter(|shard| self.dir.join(shard.to_string()).is_dir());
-        let mut folders = present
-            .map(|shard| known.folder(&self.dir, *shard))
-            .collect::<anyhow::Result<Vec<_>>>()?;
-        folders.retain(|folder| folder.listing().extent().last > 0);
+    /// Opens the folders of the wanted shards. Prints a note if some are missing or pruned, and
+    /// fails if all are empty.
+    pub(super) fn open(&self) -> anyhow::Result<Generations> {
+        let newest = self.pinned.open(&self.dir)?;
+        let wanted = shards(&newest.genesis, self.shard.as_deref())?;
+        let all = generations(&newest, &self.dir, &wanted)?;
         ensure!(
-            !folders.is_empty(),
+            !all.iter().flatten().all(is_empty),
             "{} has no segments{}",
             self.dir.display(),
             self.shard.as_ref().map_or("", |_| " of that shard")
         );
-        if folders.len() < wanted.len() {
+        let present = all.iter().take(1).flatten().filter(|folder| !is_empty(folder)).count();
+        if present < wanted.len() {
             say(&format!(
-                "note: the archive has {} of the network's {} shards",
-                folders.len(),
+                "note: the archive has {present} of the network's {} shards",
                 wanted.len()
             ));
         }
-        for folder in folders.iter().filter(|folder| folder.listing().start > 1) {
+        if all.iter().skip(1).any(|folders| folders.iter().all(is_empty)) {
+            say("note: the archive lacks a network from before a restart");
+        }
+        for folder in all.iter().flatten().filter(|folder| folder.listing().start > 1) {
             say(&format!(
-                "note: shard {} is pruned before {}",
-                folder.trust().shard(),
+                "note: {folder} is pruned before {}",
                 time_of(folder, folder.listing().start)
             ));
         }
-        let mut missing = wanted;
-        missing.retain(|shard| folders.iter().all(|folder| folder.trust().shard() != *shard));
-        Ok((folders, missing))
+        Ok(all)
     }
 }
 
@@ -188,50 +207,83 @@ pub(super) struct Dates {
 }
 
 impl Dates {
-    /// Returns the epochs whose cuts lie in the range of dates. Fails if the folder has a gap among
-    /// them, or if it does not cover the whole range.
-    pub(super) fn span(&self, folder: &Folder) -> anyhow::Result<Span> {
+    /// Returns each folder's epochs whose cuts lie in the range of dates, oldest network first.
+    /// Fails unless the folders cover the whole range without a gap. Without `--from`, it goes back
+    /// into an earlier network as far as there is no gap, but with `needs_balances` only into a
+    /// whole one.
+    pub(super) fn spans<'a>(
+        &self,
+        all: &'a Generations,
+        needs_balances: bool,
+    ) -> anyhow::Result<Vec<(&'a Folder, Span)>> {
         if self.from.zip(self.to).is_some_and(|(from, to)| from.begins_us >= to.ends_us) {
             bail!("--from is not before --to");
         }
-        let (shard, extent) = (folder.trust().shard(), folder.listing().extent());
-        // `epoch_before` finds the last epoch before a time, and `require` fails at a gap.
-        let find = || {
-            let first = self.from.map_or(Ok(extent.first), |from| {
-                folder.epoch_before(from.begins_us).map(|last| last.saturating_add(1))
-            })?;
-            let span = Span {
-                first,
-                last: self.to.map_or(Ok(extent.last), |to| folder.epoch_before(to.ends_us))?,
+        let mut spans = Vec::new();
+        for (folders, next) in all.iter().zip(1..) {
+            let touched = folders.iter().filter(|folder| self.touches(folder));
+            let own = touched.map(|folder| Ok((folder, self.span(folder)?)));
+            spans.splice(0..0, own.collect::<anyhow::Result<Vec<_>>>()?);
+            let Some(older) = all.get(next) else { break };
+            let is_usable = |old: &Folder| match needs_balances {
+                true => has_opening(old) && old.require(old.extent()).is_ok(),
+                false => old.listing().epochs().contains(&old.extent().last),
             };
-            folder.require(span).map(|()| span)
-        };
-        let span = find().map_err(|error| explain(folder, error))?;
-        // A date that no cut precedes may lie before a restart.
-        for (flag, time_us, before) in [
-            ("--from", self.from.map(|from| from.begins_us), span.first.saturating_sub(1)),
-            ("--to", self.to.map(|to| to.ends_us), span.last),
-        ] {
-            let Some(time_us) = time_us else { continue };
-            let cut = folder.cut(before).map_err(|error| explain(folder, error))?;
+            let goes_back = match self.from {
+                Some(from) => folders.iter().any(|it| restart_us(it) >= Some(from.begins_us)),
+                None => {
+                    folders.iter().all(|folder| default_first(folder) == 1)
+                        && !older.is_empty()
+                        && older.iter().all(is_usable)
+                }
+            };
+            if !goes_back {
+                break;
+            }
             ensure!(
-                cut.is_before(time_us, folder.genesis()),
-                "{flag} is not after the network's restart, which shard {shard} completed at {}. \
-                 Leave out --from to begin at the restart, and use the old network's archive for \
-                 the time before",
-                time_of(folder, 1)
+                !older.is_empty(),
+                "--from is before a restart, and the archive lacks the network of that time. \
+                 `smt-node archive fetch` copies it from another archive"
             );
         }
+        ensure!(!spans.is_empty(), "the archive begins later than --to");
+        Ok(spans)
+    }
+
+    /// Returns whether the range overlaps the time between the restarts around a folder.
+    fn touches(&self, folder: &Folder) -> bool {
+        let end = folder.trust().last.zip(self.from);
+        end.is_none_or(|(last, from)| from.begins_us <= last.time_us)
+            && self.to.is_none_or(|to| restart_us(folder) < Some(to.ends_us))
+    }
+
+    /// Returns the epochs of one folder that lie in the range.
+    fn span(&self, folder: &Folder) -> anyhow::Result<Span> {
+        let (extent, last) = (folder.extent(), folder.trust().last);
+        ensure!(!is_empty(folder), "the archive lacks {folder}. Follow or fetch that shard");
+        let to = self.to.filter(|to| last.is_none_or(|last| to.ends_us <= last.time_us));
+        // `epoch_before` finds the last epoch before a time, and `require` fails at a gap.
+        let find = || {
+            let first = match self.from {
+                None => default_first(folder),
+                Some(from) if restart_us(folder) >= Some(from.begins_us) => 1,
+                Some(from) => folder.epoch_before(from.begins_us)?.saturating_add(1),
+            };
+            let last = to.map_or(Ok(extent.last), |to| folder.epoch_before(to.ends_us))?;
+            folder.require(Span { first, last })?;
+            folder.check_anchored(first).map(|()| Span { first, last })
+        };
+        let span = find().map_err(|error| explain(folder, error))?;
         let end = || time_of(folder, extent.last);
         ensure!(
             span.first <= extent.last,
-            "the archive of shard {shard} ends earlier than --from, at {}",
+            "the archive of {folder} ends earlier than --from, at {}",
             end()
         );
         // Only a later cut proves that no more epochs belong to the range.
         ensure!(
-            self.to.is_none() || span.last < extent.last,
-            "the archive of shard {shard} ends earlier than --to, at {}. Fetch the later epochs, \
+            to.is_none() || span.last < extent.last,
+            "the archive of {folder} ends earlier than --to, at {}. Fetch the later epochs, \
              or give an earlier --to",
             end()
         );
@@ -239,28 +291,41 @@ impl Dates {
     }
 }
 
+/// Returns the epoch with which a folder's part begins if no date is given. In an earlier network,
+/// that is the one after its last gap.
+fn default_first(folder: &Folder) -> u64 {
+    let after_gap =
+        folder.trust().last.and(folder.listing().epochs().last().map(|run| *run.start()));
+    folder.extent().first.max(after_gap.unwrap_or(0))
+}
+
+/// Returns the time of the restart that began a folder's network, if one did.
+fn restart_us(folder: &Folder) -> Option<u64> {
+    folder.genesis().restart_time_us(folder.trust().shard())
+}
+
 /// Adds the shard to an error, with advice on what to do about missing or damaged files.
 pub(super) fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
-    let (shard, start) = (folder.trust().shard(), folder.listing().start);
+    let start = folder.listing().start;
     match error {
         ArchiveError::Missing(span) if span.last < start && lacks_opening(folder) => {
             anyhow::anyhow!(
-                "shard {shard}: the archive lacks its opening balances. `smt-node archive fetch` \
+                "{folder}: the archive lacks its opening balances. `smt-node archive fetch` \
                  copies them from another archive"
             )
         }
         ArchiveError::Missing(span) if span.last < start => {
             anyhow::anyhow!(
-                "shard {shard}: {error}, because it was pruned. It begins at {}",
+                "{folder}: {error}, because it was pruned. It begins at {}",
                 time_of(folder, start)
             )
         }
         ArchiveError::Missing(_) => {
             anyhow::anyhow!(
-                "shard {shard}: {error}. `smt-node archive fetch` copies them from another archive"
+                "{folder}: {error}. `smt-node archive fetch` copies them from another archive"
             )
         }
-        ArchiveError::Invalid { .. } => {
+        ArchiveError::Invalid { ref flaw, .. } if *flaw != Flaw::Restarted => {
             anyhow::anyhow!(
                 "{error}. Run `smt-node archive verify --set-aside`, and fetch it again"
             )
@@ -269,11 +334,16 @@ pub(super) fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
     }
 }
 
-/// Returns whether a pruned archive lacks its opening balances, which are in the checkpoint of the
-/// epoch before its start.
-pub(super) fn lacks_opening(folder: &Folder) -> bool {
+/// Returns whether a folder is unpruned, or has the checkpoint of the epoch before its start.
+fn has_opening(folder: &Folder) -> bool {
     let listing = folder.listing();
-    listing.start > 1 && !listing.checkpoints.contains(&listing.start.saturating_sub(1))
+    listing.start <= 1 || listing.checkpoints.contains(&listing.start.saturating_sub(1))
+}
+
+/// Returns whether a pruned folder lacks its opening balances. It needs none if only its last epoch
+/// is left.
+pub(super) fn lacks_opening(folder: &Folder) -> bool {
+    !has_opening(folder) && folder.trust().last.is_none_or(|it| it.epoch.0 > folder.listing().start)
 }
 
 /// Formats the time of an epoch's cut, or the epoch's number if the cut cannot be read.
@@ -309,7 +379,7 @@ pub(super) struct Progress {
 impl Progress {
     /// Starts tracking work on `folder` that ends at the epoch `last`. `verb` begins the label.
     pub(super) fn new(verb: &str, folder: &Folder, last: u64) -> Progress {
-        let what = format!("{verb} shard {}", folder.trust().shard());
+        let what = format!("{verb} {folder}");
         Progress {
             what,
             last,

@@ -5,20 +5,21 @@
 //! An export to a file first writes `FILE.part`, and renames it when it is complete. Meanwhile it
 //! saves its progress in `FILE.progress`, the *note*, so that an interrupted run can continue.
 
-use super::common::{Dates, Local, Progress, check_new, explain};
+use super::common::{Dates, Local, Progress, check_new, explain, is_empty};
 use anyhow::{Context as _, ensure};
 use ciborium::Value as Cbor;
 use clap::{Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use smt_api::wire::{HexBytes, SafeText};
-use smt_archive::balances::{self, Balances, Reason};
+use smt_archive::balances::Balances;
 use smt_archive::body::Decided;
 use smt_archive::rows::{Row, rows, time_text};
 use smt_archive::{Cut, Folder, Span};
 use smt_base::durable;
 use smt_base::output::say;
-use smt_types::{Address, PaymentId};
+use smt_ledger::history::{Posting, Reason, postings};
+use smt_types::{Address, PaymentId, ShardAddress};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Seek as _, SeekFrom, Write};
 use std::path::{Path, PathBuf};
@@ -84,7 +85,17 @@ impl Table {
             }
             Table::Events => "operation ordinal number object name value value_json",
         };
-        ["shard", "epoch", "time"].into_iter().chain(own.split(' '))
+        ["network", "shard", "epoch", "time"].into_iter().chain(own.split(' '))
+    }
+
+    /// Returns the column with the address that decides a row's shard.
+    fn owner(self) -> &'static str {
+        match self {
+            Table::Payments => "payer",
+            Table::Credits => "payee",
+            Table::Postings => "account",
+            Table::Operations | Table::Events => "object",
+        }
     }
 
     /// Returns this table's rows for one cut, as JSON objects.
@@ -94,9 +105,9 @@ impl Table {
         decided: &'a Decided,
     ) -> Box<dyn Iterator<Item = Value> + 'a> {
         if self == Table::Postings {
-            let postings = balances::postings(decided, folder.trust().fee).into_iter();
-            return Box::new(postings.map(|one| {
-                posting(folder, &decided.cut, (one.account, one.amount), one.reason, Some(one.id))
+            let all = postings(&decided.body, folder.trust().shard(), folder.trust().fee);
+            return Box::new(all.into_iter().map(|Posting { account, amount, reason, id }| {
+                posting(folder, &decided.cut, (account, amount), Some((reason, id)))
             }));
         }
         // `rows` yields the cut's rows for all other tables. The 0 skips none of them.
@@ -117,22 +128,32 @@ impl Table {
 }
 
 /// Builds a row of the table `postings`: an account's opening balance, or one change of its
-/// balance. `amount` is negative for a debit, and `id` names the payment that caused the change.
+/// balance with its cause. `amount` is negative for a debit.
 fn posting(
     folder: &Folder,
     cut: &Cut,
     (account, amount): (Address, i128),
-    reason: Reason,
-    id: Option<PaymentId>,
+    cause: Option<(Reason, PaymentId)>,
 ) -> Value {
+    let reason = cause.map_or("opening", |(reason, _)| match reason {
+        Reason::Paid => "paid",
+        Reason::Received => "received",
+        Reason::Returned => "returned",
+        Reason::Fee => "fee",
+        Reason::Gas => "gas",
+        Reason::Collected => "collected",
+        Reason::Adjusted => "adjusted",
+    });
+    let restart_us = folder.genesis().restart_time_us(cut.header.shard);
     json!({
+        "network": cut.header.network.0,
         "shard": cut.header.shard.to_string(),
         "epoch": cut.epoch().to_string(),
-        "time": time_text(cut.time_us()),
+        "time": time_text(restart_us.filter(|_| cut.epoch() == 0).unwrap_or(cut.time_us())),
         "account": account.to_bech32(folder.genesis().hrp()),
         "amount": amount.to_string(),
         "reason": reason,
-        "id": id.map(|id| id.to_string()),
+        "id": cause.map(|(_, id)| id.to_string()),
     })
 }
 
@@ -175,13 +196,13 @@ fn to_json(value: Cbor) -> Value {
 /// The saved progress of an export, which is kept beside the unfinished file.
 #[derive(Default, Serialize, Deserialize)]
 struct Note {
-    /// The command's arguments. A run with different arguments starts from the beginning.
+    /// The command's arguments, and each folder's first epoch. A run with others starts anew.
     job: String,
     /// The number of bytes at the start of the unfinished file that are known to be complete. A
     /// resumed run truncates the file to this length.
     bytes: u64,
-    /// The shard index and the epoch of the last rows within those `bytes`.
-    reached: Option<(u32, u64)>,
+    /// The number of the folder, and the epoch of the last rows within those `bytes`.
+    reached: Option<(usize, u64)>,
 }
 
 /// The destination of the rows: a file or standard output.
@@ -198,8 +219,9 @@ struct Output {
 impl Output {
     /// Opens the output, which is standard output if there is no `path`. Resumes an unfinished file
     /// if it was written with the same arguments, and starts a new one otherwise.
-    fn open(export: &Export, path: Option<&Path>) -> io::Result<Output> {
-        let (mut note, mut file) = (Note { job: format!("{export:?}"), ..Note::default() }, None);
+    fn open(export: &Export, path: Option<&Path>, firsts: &[u64]) -> io::Result<Output> {
+        let job = format!("{export:?} {firsts:?}");
+        let (mut note, mut file) = (Note { job, ..Note::default() }, None);
         let mut writer: Box<dyn Write> = Box::new(io::stdout());
         if let Some(path) = path {
             let (mut part, note_path) = (
@@ -249,10 +271,10 @@ impl Output {
         self.writer.write_all(&text.into_inner().map_err(csv::IntoInnerError::into_error)?)
     }
 
-    /// Records in the note that all rows up to `epoch` of `shard` are written. The rows are synced
-    /// first, so that the note is never ahead of the file. Does nothing if the last save was less
-    /// than `SAVE_INTERVAL` ago, or if the rows go to standard output.
-    fn save_progress(&mut self, shard: u32, epoch: u64) -> io::Result<()> {
+    /// Records in the note that all rows up to `epoch` of the folder `number` are written. The rows
+    /// are synced first, so that the note is never ahead of the file. Does nothing if the last save
+    /// was less than `SAVE_INTERVAL` ago, or if the rows go to standard output.
+    fn save_progress(&mut self, number: usize, epoch: u64) -> io::Result<()> {
         let Some((file, path)) =
             self.file.as_ref().filter(|_| self.saved_at.elapsed() >= SAVE_INTERVAL)
         else {
@@ -261,7 +283,7 @@ impl Output {
         self.writer.flush()?;
         file.sync_data()?;
         (self.note.bytes, self.note.reached, self.saved_at) =
-            (file.metadata()?.len(), Some((shard, epoch)), Instant::now());
+            (file.metadata()?.len(), Some((number, epoch)), Instant::now());
         durable::replace(path, &serde_json::to_vec(&self.note)?)
     }
 
@@ -290,34 +312,51 @@ fn cell(value: Option<&Value>) -> String {
     }
 }
 
+/// What one folder adds to a table.
+struct Part<'a> {
+    /// The part's place in the table.
+    number: usize,
+    folder: &'a Folder,
+    span: Span,
+    /// The shard or triangle whose rows are wanted.
+    within: ShardAddress,
+    /// Whether no earlier part has the folder's accounts, so that they need opening balances.
+    opens: bool,
+}
+
 impl Export {
     /// Checks that each shard has the requested dates without gaps, and then writes the table shard
     /// by shard.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let path = self.out.as_deref();
         path.map_or(Ok(()), check_new)?;
-        let (folders, missing) = self.archive.folders_and_missing()?;
+        let all = self.archive.open()?;
+        let newest = all.first().map_or(&[][..], Vec::as_slice);
+        let missing = newest.iter().filter(|folder| is_empty(folder));
+        let missing = Vec::from_iter(missing.map(|folder| folder.trust().shard().to_string()));
         ensure!(
             missing.is_empty(),
             "the archive lacks shard(s) {}. Fetch them with `smt-node archive fetch`, or export \
              one shard with --shard",
-            Vec::from_iter(missing.iter().map(ToString::to_string)).join(", ")
+            missing.join(", ")
         );
-        let spans = folders
-            .iter()
-            .map(|folder| self.dates.span(folder))
-            .collect::<anyhow::Result<Vec<Span>>>()?;
+        let spans = self.dates.spans(&all, self.table == Table::Postings)?;
+        // Before a split, the folder of a single shard has the accounts of its siblings too.
+        let within = if let [only] = newest { only.trust().shard() } else { ShardAddress::ROOT };
         let writing = || {
             format!(
                 "writing {}",
                 path.map_or("to standard output".into(), |path| path.display().to_string())
             )
         };
-        let mut output = Output::open(self, path).with_context(writing)?;
-        let written = folders
-            .iter()
-            .zip(spans)
-            .try_for_each(|(folder, span)| self.write_shard(folder, span, &mut output));
+        let firsts = Vec::from_iter(spans.iter().map(|(_, span)| span.first));
+        let mut output = Output::open(self, path, &firsts).with_context(writing)?;
+        let written = spans.iter().enumerate().try_for_each(|(number, &(folder, span))| {
+            let shard = folder.trust().shard();
+            let mut earlier = spans.iter().take(number).map(|(old, _)| old.trust().shard());
+            let opens = !earlier.any(|old| shard.prefix(old.level()) == Some(old));
+            self.write_part(&Part { number, folder, span, within, opens }, &mut output)
+        });
         match written
             .and_then(|()| Ok(output.finish(path)?))
             .map_err(anyhow::Error::downcast::<io::Error>)
@@ -330,39 +369,40 @@ impl Export {
         }
     }
 
-    /// Writes one shard's rows for the epochs in `span`, skipping those that an interrupted run has
-    /// already written. The table `postings` begins with the balances just before `span`.
-    fn write_shard(&self, folder: &Folder, span: Span, output: &mut Output) -> anyhow::Result<()> {
-        let (shard, progress) =
-            (folder.trust().shard().index(), Progress::new("exporting", folder, span.last));
+    /// Writes a part's rows, except those that an interrupted run has already written.
+    fn write_part(&self, part: &Part<'_>, output: &mut Output) -> anyhow::Result<()> {
+        let Part { number, folder, span, within, opens } = *part;
+        let progress = Progress::new("exporting", folder, span.last);
+        let is_wanted = |row: &Value| {
+            let owner = || Address::parse(row.get(self.table.owner())?.as_str()?).ok();
+            within.level() <= folder.trust().shard().level()
+                || owner().is_none_or(|(_, address)| within.contains(&address))
+        };
         let first = match output.note.reached {
-            Some((reached, _)) if reached > shard => return Ok(()),
-            Some((reached, epoch)) if reached == shard => epoch.saturating_add(1),
-            _ if self.table == Table::Postings => {
+            Some((reached, _)) if reached > number => return Ok(()),
+            Some((reached, epoch)) if reached == number => epoch.saturating_add(1),
+            _ if self.table == Table::Postings && opens => {
                 let opening = Balances::at(folder, span.first.saturating_sub(1), &|epoch| {
                     progress.reach(epoch)
                 });
                 let opening = opening.map_err(|error| explain(folder, error))?;
-                let balances = opening
-                    .accounts()
-                    .iter()
-                    .map(|(address, account)| (*address, account.balance.0.into()));
-                output.write(balances.map(|balance| {
-                    posting(folder, opening.cut(), balance, Reason::Opening, None)
-                }))?;
+                let rows = opening.accounts().iter().map(|(address, account)| {
+                    posting(folder, opening.cut(), (*address, account.balance.0.into()), None)
+                });
+                output.write(rows.filter(is_wanted))?;
                 span.first
             }
             _ => span.first,
         };
         for decided in folder.read(Span { first, ..span }) {
             let decided = decided.map_err(|error| explain(folder, error))?;
-            output.write(self.table.rows(folder, &decided))?;
-            output.save_progress(shard, decided.cut.epoch())?;
+            output.write(self.table.rows(folder, &decided).filter(is_wanted))?;
+            output.save_progress(number, decided.cut.epoch())?;
             progress.reach(decided.cut.epoch());
         }
         // An archive trails its shard, so say where the table ends.
         drop(progress);
-        say(&format!("shard {}: epochs {} to {}", folder.trust().shard(), span.first, span.last));
+        say(&format!("{folder}: epochs {} to {}", span.first, span.last));
         Ok(())
     }
 }

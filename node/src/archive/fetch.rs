@@ -5,14 +5,16 @@
 //! with the history of a range (`Span`) of epochs, and a full-length segment is called a *window*.
 //! A *checkpoint* is a file with all balances at one epoch.
 
-use super::common::{Pinned, Progress, print, time_of};
-use anyhow::{bail, ensure};
+use super::common::{Pinned, Progress, folders_of, print, shards, time_of};
+use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use smt_archive::listing::{Listing, START};
+use smt_archive::network::subfolder_of;
 use smt_archive::span::union;
 use smt_archive::web::Mirror;
-use smt_archive::{ArchiveError, Folder, Span};
+use smt_archive::{ArchiveError, ArchivedNetwork, Folder, Span};
 use smt_base::output::{chain, say};
+use smt_types::Genesis;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
@@ -31,7 +33,7 @@ const PASSES: usize = 3;
 /// remains.
 #[derive(Debug, Args)]
 pub(super) struct Fetch {
-    /// The published archive, which has genesis.bin directly under it
+    /// The published archive
     #[arg(value_name = "URL", value_parser = |url: &str| url.parse().map(Mirror::new))]
     mirror: Mirror,
     /// The directory to copy to. It is created if it does not exist
@@ -47,17 +49,22 @@ impl Fetch {
     /// Verifies the mirror's genesis, and copies each requested shard that the mirror has. Fails at
     /// the end if a file could not be copied or a gap remains.
     pub(super) fn run(&self) -> anyhow::Result<()> {
-        let known = self.pinned.check(&self.mirror.genesis()?, &self.mirror)?;
-        let (mut shards, mut failed, mut has_gaps) = (0usize, 0usize, false);
-        for shard in known.shards(self.shard.as_deref())? {
-            let Some(listing) = self.mirror.listing(shard)? else { continue };
-            let folder = known.folder(&self.dir, shard)?;
-            let failures = self.copy_shard(&folder, listing)?;
-            has_gaps |= folder.require(folder.listing().extent()).is_err();
-            failures.iter().for_each(|failure| say(&chain(failure)));
-            (shards, failed) = (shards.saturating_add(1), failed.saturating_add(failures.len()));
+        let networks = self.networks()?;
+        let wanted = networks.first().map(|newest| shards(&newest.genesis, self.shard.as_deref()));
+        let wanted = wanted.transpose()?.unwrap_or_default();
+        let (mut copied, mut failed, mut has_gaps) = (0usize, 0usize, false);
+        for network in networks.iter().rev() {
+            let mirror = self.mirror.within(network.subfolder());
+            for folder in folders_of(network, &self.dir, &wanted)? {
+                let Some(listing) = mirror.listing(folder.trust().shard())? else { continue };
+                let failures = Fetch::copy_shard(&mirror, &folder, listing)?;
+                has_gaps |= folder.require(folder.extent()).is_err();
+                failures.iter().for_each(|failure| say(&chain(failure)));
+                (copied, failed) =
+                    (copied.saturating_add(1), failed.saturating_add(failures.len()));
+            }
         }
-        ensure!(shards > 0, "{} publishes no index.json for any of these shards", self.mirror);
+        ensure!(copied > 0, "{} publishes no index.json for any of these shards", self.mirror);
         if failed > 0 {
             bail!(
                 "{failed} file(s) were not copied, and the others are kept. Repeat the command, \
@@ -72,20 +79,45 @@ impl Fetch {
         Ok(())
     }
 
+    /// Downloads and verifies the genesis of the pinned network, and of those of its ancestors that
+    /// the mirror has. The newest comes first.
+    fn networks(&self) -> anyhow::Result<Vec<ArchivedNetwork>> {
+        // Some web servers answer a request for a missing file with another error than 404.
+        let file = match self.mirror.within(subfolder_of(self.pinned.genesis_hash)).genesis() {
+            Ok(Some(file)) if Genesis::read(&file).is_ok() => file,
+            _ => self
+                .mirror
+                .genesis()?
+                .with_context(|| format!("{} has no genesis.bin", self.mirror))?,
+        };
+        let newest = self.pinned.check(&file, &self.mirror)?;
+        let mut all = vec![newest.clone()];
+        for (old, subfolder) in newest.ancestors() {
+            let Some(file) = self.mirror.within(subfolder).genesis()? else {
+                say(&format!("note: {} lacks the earlier network {}", self.mirror, old.network));
+                continue;
+            };
+            let network = ArchivedNetwork::of_ancestor(old, &file);
+            all.push(network.map_err(ArchiveError::invalid(&self.mirror))?);
+        }
+        Ok(all)
+    }
+
     /// Copies the missing files of one shard, and prints a summary. `listing` is the mirror's list
     /// of files. Returns an error for each file that could not be copied.
     fn copy_shard(
-        &self,
+        mirror: &Mirror,
         folder: &Folder,
         mut listing: Listing,
     ) -> anyhow::Result<Vec<ArchiveError>> {
         // Delete the temporary files that crashed processes have left.
         folder.sweep()?;
+        folder.set_lost_aside()?;
         // The copy counts as new if it has no epoch from before the mirror's start.
         let is_new =
             folder.listing().epochs().first().is_none_or(|run| *run.start() >= listing.start);
         let (shard, mut copied) = (folder.trust().shard(), 0);
-        let mut failures = self.copy_files(folder, &listing, &mut copied)?;
+        let mut failures = Fetch::copy_files(mirror, folder, &listing, &mut copied)?;
         let is_gone = |failure: &ArchiveError| {
             matches!(
                 failure,
@@ -94,8 +126,8 @@ impl Fetch {
         };
         for _ in 1..PASSES {
             if failures.iter().any(is_gone) {
-                listing = self.mirror.listing(shard)?.unwrap_or(listing);
-                failures = self.copy_files(folder, &listing, &mut copied)?;
+                listing = mirror.listing(shard)?.unwrap_or(listing);
+                failures = Fetch::copy_files(mirror, folder, &listing, &mut copied)?;
             }
         }
         // If the published archive is pruned, a new copy should start at the same epoch. But the
@@ -112,20 +144,21 @@ impl Fetch {
             folder.keep_from(start)?;
             say(&format!(
                 "note: {} is pruned. To add older epochs from another archive, delete {}",
-                self.mirror,
+                mirror,
                 folder.path(START).display()
             ));
         }
         // Write the folder's `index.json`, so that the copy can serve as a mirror too.
         folder.publish()?;
         let extent = folder.listing().extent();
-        let gaps: String = extent
+        let gaps: String = folder
+            .extent()
             .without(&folder.listing().epochs())
             .iter()
             .map(|gap| format!("; it still lacks {gap}"))
             .collect();
         print(&format!(
-            "shard {shard}: copied {copied} file(s); the archive reaches epoch {} ({}){gaps}",
+            "{folder}: copied {copied} file(s); the archive reaches epoch {} ({}){gaps}",
             extent.last,
             time_of(folder, extent.last)
         ))?;
@@ -136,7 +169,7 @@ impl Fetch {
     /// `folder` lacks. Returns the failures of single files, but fails at once on a local file
     /// error.
     fn copy_files(
-        &self,
+        mirror: &Mirror,
         folder: &Folder,
         listing: &Listing,
         copied: &mut usize,
@@ -153,14 +186,14 @@ impl Fetch {
         let segments = listing.segments(wanted).filter(is_lacking).map(|span| {
             progress.reach(span.first);
             // The last argument could refuse a segment by its head, but accepts all of them here.
-            self.mirror.copy_segment(folder, span, &should_continue, |_| Ok(())).map(drop)
+            mirror.copy_segment(folder, span, &should_continue, |_| Ok(())).map(drop)
         });
         let checkpoints = listing
             .checkpoints
             .range(wanted.first.saturating_sub(1)..)
             .filter(|epoch| !own.checkpoints.contains(epoch));
         for outcome in
-            segments.chain(checkpoints.map(|epoch| self.mirror.copy_checkpoint(folder, *epoch)))
+            segments.chain(checkpoints.map(|epoch| mirror.copy_checkpoint(folder, *epoch)))
         {
             match outcome {
                 Ok(()) => *copied = copied.saturating_add(1),

@@ -35,7 +35,7 @@ impl Prune {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         for folder in self.archive.folders()? {
             let report = self.prune(&folder)?;
-            print(&format!("shard {}: {report}", folder.trust().shard()))?;
+            print(&format!("{folder}: {report}"))?;
         }
         Ok(())
     }
@@ -44,6 +44,14 @@ impl Prune {
     /// for the user. Without `--yes`, it only describes what it would delete.
     fn prune(&self, folder: &Folder) -> anyhow::Result<String> {
         let (listing, extent) = (folder.listing(), folder.listing().extent());
+        // A network that has ended before that time keeps only its last epoch, and no balances.
+        if let Some(last) = folder.trust().last.filter(|it| it.time_us < self.before.begins_us) {
+            let what = "all but its last epoch, so that its receipts cannot be exchanged";
+            return Ok(match self.yes {
+                true => format!("deleted {} file(s) with {what}", folder.keep_from(last.epoch.0)?),
+                false => format!("add --yes to delete {what}"),
+            });
+        }
         let last_old = match folder.epoch_before(self.before.begins_us) {
             // The time falls into a gap, so only the epochs before that gap are known to be older.
             Err(ArchiveError::Missing(gap)) => gap.first.saturating_sub(1),
@@ -84,10 +92,7 @@ impl Prune {
                 None => "Its node writes new balances after a gap, so try again in some minutes"
                     .to_owned(),
             };
-            bail!(
-                "shard {}: the balances at that time are unknown, because {gap}. {advice}",
-                folder.trust().shard()
-            );
+            bail!("{folder}: the balances at that time are unknown, because {gap}. {advice}");
         }
         let what = format!("{old}, so that the archive begins at {}", time_of(folder, start));
         if !self.yes {

@@ -1,12 +1,19 @@
 //! Recovers payments from an archive for a restart of the network, after the stores that had them
 //! are lost.
 
-use super::common::{Pinned, Progress, explain};
+use super::common::{Pinned, Progress, explain, folders_of, shards};
 use anyhow::ensure;
+use smt_archive::folder::GENESIS;
 use smt_archive::{ArchiveError, Folder, Span};
 use smt_genesis::restart::Remains;
 use smt_restart::{Choices, Evidence};
 use std::path::Path;
+
+/// Returns whether `dir` has a genesis, at its top or in the subfolder of a restarted network.
+pub(crate) fn is_archive(dir: &Path) -> bool {
+    let inner = std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    inner.chain([dir.to_owned()]).any(|dir| dir.join(GENESIS).exists())
+}
 
 /// Adds to `remains` the payments that the archive in `dir` has beyond each shard's base state.
 /// Fails if the archive is empty, damaged or of another network.
@@ -17,9 +24,8 @@ pub(crate) fn add_lost_payments(
 ) -> anyhow::Result<()> {
     let network = Pinned { genesis_hash: remains.genesis_hash }.open(dir)?;
     let mut has_segments = false;
-    for shard in network.shards(None)? {
-        let folder = network.folder(dir, shard)?;
-        let last = folder.listing().extent().last;
+    for folder in folders_of(&network, dir, &shards(&network.genesis, None)?)? {
+        let (shard, last) = (folder.trust().shard(), folder.listing().extent().last);
         has_segments |= last > 0;
         let Some(exported) = remains.base_epoch(shard, choices) else { continue };
         let runs =

@@ -7,7 +7,7 @@
 //!
 //! Progress is saved in a small file, the *note*, so that an interrupted run can continue.
 
-use super::common::{Local, Progress, lacks_opening, print, time_of};
+use super::common::{Local, Progress, is_empty, lacks_opening, print, time_of};
 use anyhow::ensure;
 use blake3::Hasher;
 use clap::Args;
@@ -61,18 +61,19 @@ impl Verify {
     /// Verifies each shard's folder, continuing an interrupted run if there was one. Fails at the
     /// end if any problem was found.
     pub(super) fn run(&self) -> anyhow::Result<()> {
-        let ((folders, missing), path) = (self.archive.folders_and_missing()?, self.note_path());
+        let all = self.archive.open()?.into_iter().rev().flatten();
+        let ((missing, folders), path): ((Vec<_>, Vec<_>), _) =
+            (all.partition(is_empty), self.note_path());
         let earlier =
             path.as_ref().and_then(|path| serde_json::from_slice(&std::fs::read(path).ok()?).ok());
         let note = earlier.unwrap_or_default();
         let mut run =
             Run { note, path, saved_at: Instant::now(), set_aside: self.set_aside, problems: 0 };
         folders.iter().try_for_each(|folder| run.verify(folder))?;
-        for shard in missing {
-            let last = run.last_listed(&self.archive.dir.join(shard.to_string()).join(INDEX))?;
-            if last > 0 {
+        for folder in missing {
+            if run.last_listed(&folder.path(INDEX))? > 0 {
                 run.problems = run.problems.saturating_add(1);
-                print(&format!("shard {shard} lacks all segments that its {INDEX} lists"))?;
+                print(&format!("{folder} lacks all segments that its {INDEX} lists"))?;
             }
         }
         // Ignore an error, because most runs are too short to write a note.
@@ -109,7 +110,7 @@ impl Run {
     /// Verifies one shard's segments and checkpoints, and looks for gaps. Prints and counts each
     /// problem, or prints a summary if there is none.
     fn verify(&mut self, folder: &Folder) -> anyhow::Result<()> {
-        let (shard, before) = (folder.trust().shard(), self.problems);
+        let before = self.problems;
         // A running node writes a segment before it lists it, so scan after reading the index.
         let listed = self.last_listed(&folder.path(INDEX))?;
         folder.rescan()?;
@@ -145,25 +146,26 @@ impl Run {
             };
             self.report_problem(folder, &checkpoint_name(*epoch), loaded)?;
         }
-        let expected = Span { last: extent.last.max(listed), ..extent };
+        let expected = Span { last: folder.extent().last.max(listed), ..extent };
         let gaps = expected.without(&listing.epochs()).into_iter().map(|gap| gap.to_string());
         // A pruned archive also needs its opening balances, the checkpoint just before its start.
         for missing in gaps
             .chain(lacks_opening(folder).then(|| checkpoint_name(extent.first.saturating_sub(1))))
         {
             self.problems = self.problems.saturating_add(1);
-            print(&format!("shard {shard} lacks {missing}"))?;
+            print(&format!("{folder} lacks {missing}"))?;
         }
         if self.problems > before {
             return Ok(());
         }
+        folder.check_anchored(extent.first)?;
         let (from, to, last) = (
             time_of(folder, extent.first),
             time_of(folder, extent.last),
             folder.cut(extent.last)?.header.digest(),
         );
         print(&format!(
-            "shard {shard}: verified {extent}, from {from} to {to}; the last header is {last}"
+            "{folder}: verified {extent}, from {from} to {to}; the last header is {last}"
         ))
     }
 
@@ -198,6 +200,7 @@ impl Run {
         let Err(error) = outcome else { return Ok(()) };
         self.problems = self.problems.saturating_add(1);
         let remedy = match error {
+            ArchiveError::Invalid { flaw: Flaw::Restarted, .. } => "",
             ArchiveError::Invalid { .. } if self.set_aside => {
                 folder.set_aside(name).map(|()| ". It is set aside")?
             }
@@ -210,7 +213,7 @@ impl Run {
     /// Returns the last epoch that an interrupted run has verified, or 0 if there was no such run
     /// or the files have changed since.
     fn last_verified(&self, folder: &Folder) -> u64 {
-        let Some((last, hash)) = self.note.get(&folder.trust().shard().to_string()) else {
+        let Some((last, hash)) = self.note.get(&folder.to_string()) else {
             return 0;
         };
         let (listing, mut fingerprints) = (folder.listing(), Hasher::new());
@@ -222,10 +225,7 @@ impl Run {
         if fingerprints.finalize().to_string() != *hash {
             return 0;
         }
-        say(&format!(
-            "continuing an interrupted run after epoch {last} of shard {}",
-            folder.trust().shard()
-        ));
+        say(&format!("continuing an interrupted run after epoch {last} of {folder}"));
         *last
     }
 
@@ -236,10 +236,7 @@ impl Run {
         else {
             return;
         };
-        self.note.insert(
-            folder.trust().shard().to_string(),
-            (span.last, fingerprints.finalize().to_string()),
-        );
+        self.note.insert(folder.to_string(), (span.last, fingerprints.finalize().to_string()));
         if self.saved_at.elapsed() >= SAVE_INTERVAL {
             self.saved_at = Instant::now();
             let written = path

@@ -13,7 +13,7 @@ use smt_base::output::say;
 use smt_genesis::GENESIS_FILE;
 use smt_genesis::restart::{Remains, output_files};
 use smt_genesis::shape::{CurrencyText, Shape};
-use smt_restart::{Choices, LastCut, Report};
+use smt_restart::{Choices, LastCut, Start};
 use smt_types::{Canonical as _, Genesis};
 use std::path::PathBuf;
 
@@ -26,7 +26,7 @@ pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     }
     // `is_copy` accepts the exports even if final payments may be missing from them.
     let cut = Remains::read(paths)?.last_cut(&Choices { is_copy: true, ..Choices::default() })?;
-    say(&crate::genesis::words::restart(&cut.report));
+    say(&crate::genesis::words::restart(&cut));
     Ok(Some(cut))
 }
 
@@ -48,11 +48,9 @@ pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::R
     let dir = state.genesis_dir();
     if dir.join(GENESIS_FILE).exists() {
         let kept = read_genesis(&dir.join(GENESIS_FILE))?;
-        // The genesis of a copy records the hash of the report on the original's last cut.
+        // The genesis of a copy names the original's last headers.
         let is_copy_of = |cut: &LastCut| {
-            kept.predecessor
-                .as_ref()
-                .is_some_and(|old| old.report == Report::digest(cut.report.to_json().as_bytes()))
+            copy(state, cut).is_ok_and(|(genesis, _)| genesis.ancestors() == kept.ancestors())
         };
         let path = state.path().display();
         ensure!(
@@ -63,11 +61,9 @@ pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::R
     }
     let (mut genesis, mut files) = (state.shape().genesis(), Vec::new());
     if let Some(cut) = original {
-        // `starts` has the accounts and objects with which each shard of the copy begins.
-        let starts;
-        (genesis, starts) =
-            cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..genesis })?;
-        files = output_files(&genesis, &starts, cut);
+        let start;
+        (genesis, start) = copy(state, cut)?;
+        files = output_files(&genesis, &start, cut);
     }
     // Write the genesis last, because its presence marks the directory as complete.
     for (name, bytes) in files.into_iter().chain([(GENESIS_FILE.into(), genesis.to_bytes())]) {
@@ -79,4 +75,9 @@ pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::R
         written.with_context(|| format!("writing {}", path.display()))?;
     }
     Ok(genesis)
+}
+
+/// Returns the genesis of the copy in `state`, and what its shards start from.
+fn copy(state: &StateDir, cut: &LastCut) -> anyhow::Result<(Genesis, Start)> {
+    Ok(cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..state.shape().genesis() })?)
 }

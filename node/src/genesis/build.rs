@@ -18,8 +18,8 @@ use smt_genesis::founding::{Founded, found_after};
 use smt_genesis::operator::Operator;
 use smt_genesis::restart::{Remains, output_files};
 use smt_genesis::{AddressBook, GENESIS_FILE, KEYS_DIR, LIGHT_KEY_FILE, NETWORK_FILE};
-use smt_restart::LastCut;
-use smt_types::{Canonical as _, Digest};
+use smt_restart::{Choices, LastCut};
+use smt_types::{Canonical as _, Digest, Genesis};
 use std::fs;
 use std::path::PathBuf;
 
@@ -28,30 +28,36 @@ pub(super) struct BuildCommand {
     /// The network's description, a TOML file with name, kind, shards, operators, and a faucet or
     /// accounts. Each shard has four replicas, so that it survives a dishonest one, unless the file
     /// sets `replicas`
-    description: PathBuf,
+    pub(super) description: PathBuf,
     /// Directory for genesis.bin, network.toml and, if the network has a key for state proofs,
     /// light.key. All are public
     #[arg(long, value_name = "DIR")]
-    out: PathBuf,
+    pub(super) out: PathBuf,
     /// Write nothing unless the genesis has this hash, which the coordinator has announced
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
-    genesis_hash: Option<Digest>,
+    pub(super) genesis_hash: Option<Digest>,
     /// Continue an old network from these exports, or from directories that hold them. You may
     /// include receipts and archives, to recover payments that no store has. The description needs a table
     /// `[restart]`. The start states and the report restart.json are also written to --out
     #[arg(long, value_name = "PATH", num_args = 1..)]
-    from: Vec<PathBuf>,
+    pub(super) from: Vec<PathBuf>,
 }
 
 impl BuildCommand {
+    /// Builds the network, and explains how to start it.
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let (genesis, _) = self.build()?;
+        print(&words::start(&genesis, &self.out, &format!("{KEYS_DIR}/KEY_FILE")))
+    }
+
     /// Builds the genesis, checks it against `--genesis-hash` if that is given, writes the files,
     /// and prints a summary of the network.
-    pub(super) fn run(&self) -> anyhow::Result<()> {
+    pub(super) fn build(&self) -> anyhow::Result<(Genesis, AddressBook)> {
         let description = Description::read(&self.description)?;
         let old = self.last_cut(&description)?;
-        // Assign the seats, and build the genesis and the address book. `starts` has each shard's
-        // initial state if an old network is continued.
-        let Founded { genesis, book, starts } = found_after(&description, old.as_ref())?;
+        // Assign the seats, and build the genesis and the address book. `start` has the
+        // shards' states if an old network is continued.
+        let Founded { genesis, book, start } = found_after(&description, old.as_ref())?;
         let hash = book.genesis_hash;
         let named = |(operator, _): &(Operator, PathBuf)| {
             format!("{} {}", operator.name(), words::fingerprint(operator))
@@ -67,7 +73,7 @@ impl BuildCommand {
         );
         // A continued network also needs files with those states and the report on the last cut.
         let mut files =
-            old.as_ref().map(|cut| output_files(&genesis, &starts, cut)).unwrap_or_default();
+            old.as_ref().map(|cut| output_files(&genesis, &start, cut)).unwrap_or_default();
         files.extend([
             (GENESIS_FILE.into(), genesis.to_bytes()),
             (NETWORK_FILE.into(), book.to_toml().into_bytes()),
@@ -76,14 +82,13 @@ impl BuildCommand {
         self.write(&files)?;
         let parts = [
             words::network(&genesis, &hash)?,
-            old.map(|cut| words::restart(&cut.report)).unwrap_or_default(),
+            old.map(|cut| words::restart(&cut)).unwrap_or_default(),
             words::limits(&genesis),
             words::accounts(&genesis),
             operators(&description, &book),
             words::seats(&genesis, Some(&book)),
-            words::start(&genesis, &self.out, &format!("{KEYS_DIR}/KEY_FILE")),
         ];
-        print(&parts.concat())
+        print(parts.concat().trim_end()).map(|()| (genesis, book))
     }
 
     /// Computes the final state of the old network from its exports, by executing one last cut with
@@ -98,20 +103,9 @@ impl BuildCommand {
             "the description continues an old network, so name its exports with --from"
         );
         let (archives, files): (Vec<_>, Vec<_>) =
-            self.from.iter().cloned().partition(|path| path.join(GENESIS_FILE).exists());
+            self.from.iter().cloned().partition(|path| crate::archive::is_archive(path));
         let mut remains = Remains::read(&files)?;
-        let found = remains.genesis_hash.to_hex();
-        let Some((wanted, choices)) = &description.restart else {
-            bail!(
-                "the description does not name the old network. If its genesis hash is right, \
-                 add:\n[restart]\ncontinues = \"{found}\""
-            );
-        };
-        ensure!(
-            *wanted == remains.genesis_hash,
-            "the exports have the genesis hash {found}, but restart.continues is {}",
-            wanted.to_hex()
-        );
+        let choices = choices_for(description, remains.genesis_hash)?;
         for dir in archives {
             crate::archive::add_lost_payments(&dir, &mut remains, choices)?;
         }
@@ -142,9 +136,25 @@ impl BuildCommand {
     }
 }
 
+/// Returns the decisions in the description's table `[restart]`, and fails unless it continues the
+/// network with the genesis hash `found`.
+pub(super) fn choices_for(description: &Description, found: Digest) -> anyhow::Result<&Choices> {
+    let Some((wanted, choices)) = &description.restart else {
+        bail!(
+            "the description does not name the old network. If its genesis hash is right, \
+             add:\n[restart]\ncontinues = \"{found}\""
+        );
+    };
+    ensure!(
+        *wanted == found,
+        "the old network has the genesis hash {found}, but restart.continues is {wanted}"
+    );
+    Ok(choices)
+}
+
 /// Formats a table of the operators. Each row has the operator's fingerprint (a short hash by which
 /// operators compare their inputs), its number of seats, and its key files that got no seat.
-fn operators(description: &Description, book: &AddressBook) -> String {
+pub(super) fn operators(description: &Description, book: &AddressBook) -> String {
     let row = |(operator, _): &(Operator, PathBuf)| {
         let seats =
             book.holders.values().filter(|holder| holder.operator == *operator.name()).count();

@@ -3,16 +3,20 @@
 
 use super::print;
 use crate::admin::check::owner;
-use crate::run::replica_files::network_from;
+use crate::run::replica_files::read_genesis;
 use anyhow::{Context as _, anyhow};
 use clap::Args;
+use smt_archive::ArchivedNetwork;
 use smt_base::{durable, output};
 use smt_genesis::restart::export_file;
+use smt_replica::archiver::seal_all;
 use smt_replica::exported;
+use smt_replica::past::Past;
 use smt_restart::{Export, RECENT_CREDIT_BYTES};
 use smt_store::disk::Disk;
 use smt_store::{Examined, Store, StoreContext};
-use std::path::PathBuf;
+use smt_types::Genesis;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The block cache for reading a store, in bytes.
@@ -30,6 +34,9 @@ pub(super) struct ExportCommand {
     /// Directory for the exports. Each is named SHARD-SEAT-HASH.export
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
+    /// Also add the stores' history to the archive in this directory, for the new nodes to serve
+    #[arg(long, value_name = "DIR")]
+    archive: Option<PathBuf>,
     /// Export all credits between shards that the store has, and not only those of about the last
     /// 100,000 payments. Use it if the surviving store of another shard is far behind
     #[arg(long)]
@@ -40,27 +47,12 @@ impl ExportCommand {
     /// Writes one export file for each state directory. An export has the shard's state at the
     /// store's last cut, and the payments and operations that came after that cut.
     pub(super) fn run(&self) -> anyhow::Result<()> {
-        let (genesis, network, hash, _) = network_from(&self.genesis, None)?;
-        let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
+        let old = old_network(&self.genesis)?;
         let credit_bytes = if self.all_credits { usize::MAX } else { RECENT_CREDIT_BYTES };
         for state in &self.state {
-            // `examine` opens the store read-only, and fails if a node is using it.
-            let examined = Store::examine(state, &context);
-            let Examined { store, identity, .. } =
-                examined.context("only the store of a stopped node can be exported")?;
-            // Find out which node the store belongs to, and check that it is of this network.
-            let node = owner(&identity, &network, &hash)
-                .map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
-            let disk = Disk::new(Arc::new(store));
-            let export = Export::read(&disk, &network, node, credit_bytes);
-            // `Export::read` cannot tell an unreadable database record from a missing one, so check
-            // for a storage error first.
-            disk.failure()
-                .map_or(Ok(()), Err)
-                .with_context(|| format!("reading {}", state.display()))?;
-            let export = export.with_context(|| format!("cannot export {}", state.display()))?;
+            let (store, export) = read(state, &old, credit_bytes)?;
             // A failed disk may be read-only. Its replica then cannot vote anyway.
-            if !node.is_follower()
+            if !export.node.is_follower()
                 && let Err(error) = exported::mark(state)
             {
                 output::say(&format!(
@@ -69,26 +61,58 @@ impl ExportCommand {
                     state.display()
                 ));
             }
-
-            let seat =
-                if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };
-            let bytes = export_file(&genesis, &export);
-            // Several followers, or a seat's old and new machine, may export the same shard. The
-            // hash in the file name keeps their files apart.
-            let hash =
-                hex::encode(blake3::hash(&bytes).as_bytes().first_chunk::<4>().unwrap_or(&[0; 4]));
-            let path = self.out.join(format!("{}-{seat}-{hash}.export", node.shard));
-            let written =
-                durable::make_dir(&self.out).and_then(|()| durable::replace(&path, &bytes));
-            written.with_context(|| format!("writing {}", path.display()))?;
-            let (epoch, accounts) = (export.header().epoch, export.contents.accounts.len());
-            print(&format!(
-                "{}: shard {} at epoch {epoch}, {accounts} accounts, {} bytes",
-                path.display(),
-                node.shard,
-                bytes.len()
-            ))?;
+            write(&self.out, &old.genesis, &export)?;
+            let past = Past::open(store, &old, export.node.shard, self.archive.as_deref());
+            past.and_then(|past| seal_all(&past, &|_| true)).context("adding to --archive")?;
         }
         Ok(())
     }
+}
+
+/// Reads the genesis file of the network that is to be continued.
+pub(super) fn old_network(path: &Path) -> anyhow::Result<ArchivedNetwork> {
+    ArchivedNetwork::new(read_genesis(path)?).with_context(|| path.display().to_string())
+}
+
+/// Returns the caches with which a command opens a store.
+pub(super) fn store_context() -> StoreContext {
+    StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2)
+}
+
+/// Opens the unused store in `state` for reading, and returns it with its export.
+pub(super) fn read(
+    state: &Path,
+    ArchivedNetwork { network, hash, .. }: &ArchivedNetwork,
+    credit_bytes: usize,
+) -> anyhow::Result<(Arc<Store>, Export)> {
+    let Examined { store, identity, .. } = Store::examine(state, &store_context())
+        .context("only the store of a stopped node can be exported")?;
+    let node = owner(&identity, network, hash)
+        .map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
+    let store = Arc::new(store);
+    let disk = Disk::new(store.clone());
+    let export = Export::read(&disk, network, node, credit_bytes);
+    // `Export::read` cannot tell an unreadable database record from a missing one, so check for a
+    // storage error first.
+    disk.failure().map_or(Ok(()), Err).with_context(|| format!("reading {}", state.display()))?;
+    Ok((store, export.with_context(|| format!("cannot export {}", state.display()))?))
+}
+
+/// Writes an export into the directory `out`, and prints a line about it.
+pub(super) fn write(out: &Path, genesis: &Genesis, export: &Export) -> anyhow::Result<()> {
+    let (node, bytes) = (export.node, export_file(genesis, export));
+    let seat = if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };
+    // Several followers, or a seat's old and new machine, may export the same shard. The hash in
+    // the file name keeps their files apart.
+    let hash = hex::encode(blake3::hash(&bytes).as_bytes().first_chunk::<4>().unwrap_or(&[0; 4]));
+    let path = out.join(format!("{}-{seat}-{hash}.export", node.shard));
+    let written = durable::make_dir(out).and_then(|()| durable::replace(&path, &bytes));
+    written.with_context(|| format!("writing {}", path.display()))?;
+    let (epoch, accounts) = (export.header().epoch, export.state.contents.accounts.len());
+    print(&format!(
+        "{}: shard {} at epoch {epoch}, {accounts} accounts, {} bytes",
+        path.display(),
+        node.shard,
+        bytes.len()
+    ))
 }

@@ -15,13 +15,15 @@ use smt_genesis::operator::Operator;
 use smt_genesis::restart::REPORT_FILE;
 use smt_genesis::seating::{Power, fewest, is_mixed};
 use smt_genesis::{GENESIS_FILE, LightKey, NETWORK_FILE};
+use smt_ledger::history::Body;
 use smt_replica::seat::Fingerprint;
-use smt_restart::Report;
+use smt_restart::LastCut;
 use smt_restart::report::ShardEnd;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
 use smt_types::{
-    Access, Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, ShardAddress,
+    Access, Address, Amount, Bounded, Digest, Genesis, Limits, NetworkKind, ReplicaIndex,
+    ShardAddress,
 };
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -125,7 +127,8 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
 /// Describes a restart, in which a new genesis continues a stopped network. Lists the epoch at
 /// which each old shard ended, and what the *last cut* did. That cut is computed offline from data
 /// exported from the old replicas' stores, and completes whatever was still in flight.
-pub(crate) fn restart(report: &Report) -> String {
+pub(crate) fn restart(cut: &LastCut) -> String {
+    let (report, sum) = (&cut.report, |of: fn(&Body) -> usize| cut.bodies().map(of).sum());
     let row = |end: &ShardEnd| {
         let seats: Vec<String> =
             end.seats.iter().map(|seat| format!("{}/{seat}", end.shard)).collect();
@@ -136,22 +139,23 @@ pub(crate) fn restart(report: &Report) -> String {
             .map_or("has all that was final".to_owned(), |doubt| format!("WARNING: {doubt}"));
         [end.shard.clone(), end.epoch.to_string(), seats.join(", "), verdict]
     };
-    let head = ["old shard", "last epoch", "exported seats", ""].map(str::to_owned);
+    let head = ["old shard", "newest epoch", "exported seats", ""].map(str::to_owned);
     let rows: Vec<_> = [head].into_iter().chain(report.shards.iter().map(row)).collect();
     let mut lines = vec![format!(
         "The last cut has made {}, run {}, and delivered {} between shards.",
-        count(report.payments.len(), "payment"),
-        count(report.operations.len(), "operation"),
+        count(sum(|body| body.payments.len()), "payment"),
+        count(sum(|body| body.outcomes().count()), "operation"),
         count(report.delivered, "credit")
     )];
     let troubles = [
         (report.left_out.len(), "payments that it has left out"),
-        (report.uncertain.len(), "payments of a forked shard that may or may not count"),
-        (report.skipped.len(), "runs of seqs whose payments are lost"),
         (report.discrepancies.len(), "credits and sums that the exports do not explain"),
     ];
     for (number, what) in troubles.into_iter().filter(|(number, _)| *number > 0) {
         lines.push(format!("WARNING: the report {REPORT_FILE} lists {what}: {number}."));
+    }
+    if let voids @ 1.. = sum(|body| body.voids.len()) {
+        lines.push(format!("WARNING: it has voided {} of lost payments.", count(voids, "seq")));
     }
     for (address, amount) in &report.adjustments {
         lines.push(format!(
@@ -159,6 +163,42 @@ pub(crate) fn restart(report: &Report) -> String {
         ));
     }
     format!("\n{}{}\n", columns(&rows), lines.join("\n"))
+}
+
+/// Lists the settings in which the genesis `new` differs from `old`.
+pub(super) fn changes(old: &Genesis, new: &Genesis) -> anyhow::Result<String> {
+    let settings = |genesis: &Genesis| -> anyhow::Result<_> {
+        let Limits { prices, fuel_per_second, bytes_per_second, .. } = genesis.limits;
+        let addresses = |all: &[Address]| {
+            list(&Vec::from_iter(all.iter().map(|it| it.to_bech32(genesis.hrp()))))
+        };
+        let fee_accounts = Some(addresses(&genesis.fee_accounts)).filter(|_| !burns_fees(genesis));
+        Ok([
+            ("shards", Some(genesis.committees.len().to_string())),
+            ("replicas", genesis.committees.first().map(|it| it.len().to_string())),
+            ("epoch_ms", Some(genesis.epoch_ms.to_string())),
+            ("access", Some(if genesis.is_closed() { "closed" } else { "open" }.to_owned())),
+            (
+                "currency",
+                genesis.currency.map(|it| format!("{} of 10^{}", it.name(), it.decimals())),
+            ),
+            ("faucet", Some(addresses(&genesis.faucets)).filter(|text| !text.is_empty())),
+            ("fee_accounts", fee_accounts),
+            ("verifying_key", LightKey::of(genesis)?.map(|key| key.trust.to_string())),
+            ("limits.fee", prices.map(|it| it.fee.to_string())),
+            ("limits.unit_price", prices.map(|it| it.unit_price.to_string())),
+            ("limits.units", prices.map(|it| it.units_max.to_string())),
+            ("limits.fuel_per_second", Some(fuel_per_second.to_string())),
+            ("limits.bytes_per_second", Some(bytes_per_second.to_string())),
+        ])
+    };
+    let changed = settings(old)?.into_iter().zip(settings(new)?).filter(|(old, new)| old != new);
+    let lines = changed.map(|((name, old), (_, new))| {
+        let [old, new] = [old, new].map(|value| value.unwrap_or("none".to_owned()));
+        format!("{name} changes from {old} to {new}\n")
+    });
+    let has_new_pool = new.pool.is_some() && old.pool.is_none();
+    Ok(lines.chain(has_new_pool.then(|| "pool_key adds a shielded pool\n".to_owned())).collect())
 }
 
 /// Describes the network's limits, and the bounds on resources that follow from them.
@@ -245,19 +285,27 @@ pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
     format!("\n{}{risks}{}", columns(&rows), book.and_then(loopback_warning).unwrap_or_default())
 }
 
-/// Explains how to start a replica with the key file `keys`.
+/// Explains how to prepare and start a replica with the key file `keys`.
 pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
+    format!(
+        "\nGive each replica a state directory of its own. Once, before its very first start, \
+         run:\n  smt-node init --first-start --state STATE\nThen start each replica with its own \
+         key file, in any order and at any time:\n  {}\n\
+         Watch all your replicas with the shipped alerts, or you will not notice fraud.\n",
+        run_command(genesis, dir, keys, "STATE")
+    )
+}
+
+/// Returns the command that runs a replica of the network whose files are in `dir`.
+pub(super) fn run_command(genesis: &Genesis, dir: &Path, keys: &str, state: &str) -> String {
     // If the network's limits bound its resources, suggest how much history to keep.
     let retain = Bounds::of(genesis)
         .map(|bounds| format!(" --retain-bytes {}", bounds.retention()))
         .unwrap_or_default();
     let dir = dir.display();
     format!(
-        "\nGive each replica a state directory of its own. Once, before its very first start, \
-         run:\n  smt-node init --first-start --state STATE\nThen start each replica with its own \
-         key file, in any order and at any time:\n  smt-node run --genesis {dir}/{GENESIS_FILE} \
-         --address-book {dir}/{NETWORK_FILE} --keys {keys} --state STATE{retain}\n\
-         Watch all your replicas with the shipped alerts, or you will not notice fraud.\n"
+        "smt-node run --genesis {dir}/{GENESIS_FILE} --address-book {dir}/{NETWORK_FILE} --keys \
+         {keys} --state {state}{retain}"
     )
 }
 

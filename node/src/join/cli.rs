@@ -169,8 +169,12 @@ impl JoinCommand {
     fn read(&self, file: &Path) -> anyhow::Result<Verified> {
         let bytes = durable::read(file, MAX_GENESIS_BYTES)
             .with_context(|| format!("cannot read {}", file.display()))?;
-        Verified::new(bytes, self.genesis_hash)
-            .with_context(|| format!("{} is not this network's genesis", file.display()))
+        Verified::new(bytes, self.genesis_hash).with_context(|| {
+            format!(
+                "{} is not this network's genesis (after a restart, use a new --state)",
+                file.display()
+            )
+        })
     }
 
     /// Saves the network and its endpoints in the wallet. `own` is this node's endpoint, which is

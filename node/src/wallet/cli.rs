@@ -464,6 +464,9 @@ pub struct ReceiptCommand {
 #[derive(Debug, Subcommand)]
 pub enum ReceiptAction {
     /// Verify a receipt against a genesis, offline
+    ///
+    /// A receipt from before a restart proves nothing, because the old keys may have leaked. The
+    /// command exchanges it at a node for one that the new genesis proves. Keep that with --out.
     Verify(VerifyReceipt),
 }
 
@@ -480,13 +483,13 @@ pub struct VerifyReceipt {
     /// Fail if the genesis has another hash
     #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = parse_digest)]
     pub genesis_hash: Option<Digest>,
-    /// For a receipt from before a restart: the genesis files of the earlier networks, back to that
-    /// of the receipt [default: the wallet's copies]
+    /// The node at which to exchange a receipt from before a restart [default: those of the chosen
+    /// network]
+    #[arg(long, value_name = "URL", env = "SMT_RPC")]
+    pub rpc: Option<EndpointUrl>,
+    /// Write the verified receipt to this file. After an exchange, that is the new one
     #[arg(long, value_name = "FILE")]
-    pub old_genesis: Vec<PathBuf>,
-    /// For a receipt from the last moments before a restart: that restart's report, restart.json
-    #[arg(long, value_name = "FILE")]
-    pub report: Option<PathBuf>,
+    pub out: Option<PathBuf>,
     /// The wallet and the network.
     #[command(flatten)]
     pub choice: Choice,

@@ -17,13 +17,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-fn copy_dir(dir: &Path) -> PathBuf {
-    dir.join("store.copy")
-}
-
 /// Deletes an unused copy, or the store that a copy has replaced.
 pub(super) fn clear(dir: &Path) -> Result<(), StoreError> {
-    remove(&copy_dir(dir))
+    remove(&Store::copy_dir(dir))
 }
 
 /// Exchanges two directories atomically.
@@ -75,7 +71,7 @@ impl Store {
     /// directories.
     pub fn copy(&self, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {
         clear(&self.dir)?;
-        let dir = copy_dir(&self.dir);
+        let dir = Store::copy_dir(&self.dir);
         // Exchange two empty directories as a test, so that a file system without atomic exchange
         // fails now, and not after all the work on the copy.
         let trial = ["one", "other"].map(|name| dir.join(name));
@@ -97,6 +93,12 @@ impl Store {
         Store::open(&dir, context, identity)
     }
 
+    /// Returns the directory in which [`Store::copy`] puts the copy of the store in `dir`.
+    #[must_use]
+    pub fn copy_dir(dir: &Path) -> PathBuf {
+        dir.join("store.copy")
+    }
+
     /// Deletes the copy, which must be closed.
     ///
     /// # Errors
@@ -115,7 +117,7 @@ impl Store {
         // Keep the lock until the end.
         let Store { db, dir, _lock, .. } = self;
         drop(db);
-        let copy = copy_dir(&dir);
+        let copy = Store::copy_dir(&dir);
         // Check that the copy is closed, by taking and releasing its lock.
         drop(files::LockFile::acquire(&copy)?);
         exchange(&files::store_dir(&copy), &files::store_dir(&dir))?;

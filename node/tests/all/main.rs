@@ -49,6 +49,7 @@ mod network_assets;
 mod network_bank;
 mod network_bulk;
 mod network_clocks;
+mod network_end;
 mod network_faults;
 mod network_forwarding;
 mod network_gas;

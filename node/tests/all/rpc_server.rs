@@ -88,6 +88,7 @@ impl Backend for Examples {
         get_proof_status: Empty => ProofStatus,
         get_development_accounts: Empty => DevelopmentAccounts,
         get_operation_at: OrdinalQuery => OperationRecord,
+        copy_store: Empty => StoreCopied,
         get_seats: Empty => Seats,
         get_peers: Empty => Peers,
         get_bootnodes: Empty => Bootnodes,

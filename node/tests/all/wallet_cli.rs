@@ -18,7 +18,7 @@ use std::sync::Arc;
 #[derive(Debug, Parser)]
 enum Program {
     Wallet(Box<WalletCommand>),
-    Receipt(ReceiptCommand),
+    Receipt(Box<ReceiptCommand>),
 }
 
 struct Home {
@@ -59,9 +59,8 @@ impl Home {
                 command.common.rpc.get_or_insert_with(|| self.url.parse().unwrap());
                 commands::run(*command, smt_node::object::POOL_STEPS)
             }
-            Program::Receipt(ReceiptCommand {
-                action: ReceiptAction::Verify(mut flags), ..
-            }) => {
+            Program::Receipt(command) => {
+                let ReceiptAction::Verify(mut flags) = command.action;
                 flags.choice.wallet_dir = Some(wallet.into());
                 commands::verify(&flags)
             }

@@ -4,6 +4,8 @@ ports of their own.
   scripts/test restart disks     three shards of three under load lose two disks of one shard
   scripts/test restart survivor  one old store and an archive are all that is left of a shard
   scripts/test restart fraud     three of four operators forge a credit
+  scripts/test restart planned   one shard becomes three and then nine, while a custodian, an
+                                 exchange in each language and an indexer keep their books
   scripts/test restart growth    three shards of three become nine of four, with objects, private
                                  notes and new keys for proofs
 
@@ -12,7 +14,10 @@ Without an argument it runs all. `scripts/test circuits` includes the last. With
 """
 
 import argparse
+import collections
 import contextlib
+import csv
+import io
 import json
 import os
 import random
@@ -25,6 +30,7 @@ import tempfile
 import threading
 import time
 import tomllib
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from smt_client import Connection, Key, SharedObject, SmtError, Wallet, new_id, t
@@ -112,7 +118,7 @@ class Person:
 
     def nodes(self):
         """The URL of each running replica, by its state directory."""
-        files = self.folder.glob("state/[0-9]*/admin.toml")
+        files = self.folder.glob("state/*[0-9]/admin.toml")
         return {file.parent: re.search(r'rpc = "(.*)"', file.read_text())[1] for file in files}
 
 
@@ -157,7 +163,8 @@ class Aurora:
 
     def describe(self, page, tail=""):
         for operator in self.operators:
-            operator.run(command(page, "smt-node genesis operator"))
+            line = re.search(r"\$ (.*smt-node genesis operator.*)", page)[1]
+            operator.folder = Path(operator.run(f"{line}; pwd").splitlines()[-1])
         text = (
             re.search(r"```toml\n(.*?)```", page, re.S)[1]
             .replace("smttest1…", self.faucet)
@@ -217,16 +224,18 @@ class Aurora:
         newest = [max(offer, key=lambda found: int(found[1]))[0] for offer in offers[1:]]
         self.decide(f"headers = {json.dumps(newest)}")
 
-    def start(self, page, shards):
+    def start(self, page, shards, is_planned=False):
+        """Starts the nodes as the founding guide says, or the guide for either kind of restart."""
+        loops = re.findall(r"\$ (for n in .* run .*)", page)
+        faucet = re.search(r"\$ (.*run --faucet-key.*)", page)[1]
         for operator in self.operators:
-            lines = [command(page, "run()"), re.search(r"\$ (for n in .* do run .*)", page)[1]]
-            faucet = command(page, "run --faucet-key")
-            lines += (
-                [faucet if self.has_proofs else faucet.replace(" --circuits proving-keys", "")]
-                if operator is self.ada
-                else []
-            )
-            operator.run(re.search(r"\$ (for n in .* init .*)", page)[1])
+            lines = [*re.findall(r"\$ (run\(\).*)", page), loops[0 if is_planned else -1]]
+            if operator is self.ada:
+                lines += [
+                    faucet if self.has_proofs else faucet.replace(" --circuits proving-keys", "")
+                ]
+            if not is_planned:
+                operator.run(re.search(r"\$ (for n in .* init .*)", page)[1])
             operator.spawn(lines)
         until(
             "all replicas serve",
@@ -239,6 +248,13 @@ class Aurora:
             pause=1,
             seconds=300,
         )
+        if page.startswith("# Restart"):
+            for cursor in launcher.call(self.url, "smt_getEpochs", {})["next"]:
+                until(
+                    "the faucet's node serves the founding",
+                    lambda: launcher.call(self.url, "smt_getEpochs", {"cursor": cursor}),
+                    pause=1,
+                )
         self.urls = {}
         for url in urls:
             info = launcher.call(url, "smt_nodeInfo")
@@ -249,15 +265,41 @@ class Aurora:
         )
 
     def export(self, by=None):
-        """Step 1 of the book, and the move to the new folder. `by` are those who have stores."""
+        """The first step after a disaster. `by` are those who have stores."""
         for operator in self.operators:
             operator.kill()
         for operator in by or self.operators:
             operator.run(command(RESTART, "smt-node genesis export"))
         self.operators = [self.ada, self.bob, self.eve, self.joe]
         self.share("exports/*")
-        for operator in self.operators:
-            operator.folder = Path(operator.run(f"{command(RESTART, 'mkdir')}; pwd"))
+
+    def end(self, page, after_preview=lambda preview: None):
+        """Steps 3 and 4 of a planned restart. Returns the command with which operators confirm."""
+        preview = self.ada.attempt(command(page, "smt-node restart"))
+        check(preview.returncode == 0, f"the trial passes {preview.stderr}")
+        after_preview(preview)
+        confirm = (
+            f"plan={preview.stdout.split()[-1]}; " + re.search(r"\$ (.* --confirm .*)", page)[1]
+        )
+        voters = [it for it in self.operators if (it.folder.parent / "state").exists()]
+        with ThreadPoolExecutor(4) as pool:
+            summaries = list(pool.map(lambda operator: operator.run(confirm), voters))
+        hashes = {re.search(r"new genesis hash is (\w+)", summary)[1] for summary in summaries}
+        check(len(hashes) == 1, "all operators build the same genesis, each from their own stores")
+        self.hash, self.supply = (
+            hashes.pop(),
+            int(re.search(r"^money +(\d+)", summaries[0], re.M)[1]),
+        )
+        return confirm
+
+    def switch(self, page, shards):
+        """Step 5 of a planned restart."""
+        with ThreadPoolExecutor(4) as pool:
+            running = [operator for operator in self.operators if operator.shells]
+            list(pool.map(lambda operator: operator.run(command(page, "kill")), running))
+        for person in (self.ada, self.bob, self.eve, self.joe):
+            person.kill()
+        self.start(page, shards, is_planned=True)
 
     def urls_of(self, address):
         return self.urls[
@@ -355,6 +397,29 @@ def count(net, key, id):
         return outcome, table.ask(4, t.tuple(t.string), ["n"], t.option(t.string)).confirmed()
 
 
+def read_rows(net, cursors):
+    """Reads all rows as an indexer does. Returns them by table, and the cursors at their end."""
+    rows, ends, cursors = collections.defaultdict(list), [], list(cursors)
+    goal = {
+        shard: int(launcher.call(urls[0], "smt_nodeInfo")["epoch"])
+        for shard, urls in net.urls.items()
+    }
+    with Connection([net.url], genesis=net.hash) as connection:
+        restarts = len(connection.network().ancestors)
+        while cursors:
+            page = connection.insist("smt_getEpochs", {"cursor": cursors.pop()}, timeout=120)
+            for cursor in page.pop("next"):
+                # A cursor begins with the number of restarts and the epoch.
+                is_end = (int(cursor[:4], 16), int(cursor[4:20], 16)) >= (
+                    restarts,
+                    max(goal.values()),
+                )
+                (ends if is_end else cursors).append(cursor)
+            for table, found in page.items():
+                rows[table] += found
+    return rows, ends
+
+
 def key_in(shard):
     """Makes a key in this one of three shards."""
     keys = iter(Key.make, None)
@@ -410,7 +475,7 @@ def disks(stack, _):
     for each in payers:
         each.stops.set()
         each.join()
-    # The new network inherits an id that is dated ahead, but not its payment.
+    # The new network inherits an id that is dated ahead.
     call_id, called_at, rent = new_id(), time.monotonic(), id_at(time.time() + 3600)
     check(count(net, library_keys[0], call_id) == (1, "1"), "a call with an id runs")
     sent = net.user.attempt(
@@ -456,17 +521,14 @@ def disks(stack, _):
     check(count(net, library_keys[0], new_id()) == (2, "2"), "a call with a new id runs")
 
     report = json.loads((net.ada.folder / "net/restart.json").read_text())
-    shutil.copy(net.ada.folder / "net/restart.json", net.user.home)
     print(
         "  the report has",
         {name: len(value) for name, value in report.items() if isinstance(value, list)},
     )
     accounts = {address: net.account(address) for address in addresses}
-    skipped = {
-        (gap["payer"], seq)
-        for gap in report["skipped"]
-        for seq in range(gap["first"], gap["last"] + 1)
-    }
+    rows = read_rows(net, launcher.call(net.url, "smt_getEpochs", {})["next"])[0]
+    debits = [row for row in rows["payments"] if row["kind"] == "adjusted_down"]
+    skipped = {(row["payer"], int(row["seq"])) for row in rows["voids"] + debits}
     expected, lost = dict.fromkeys(addresses, funds), []
     for each in payers:
         for seq, payment in enumerate(each.signed):
@@ -493,12 +555,25 @@ def disks(stack, _):
         and all(net.urls_of(each.address) == net.urls["1"] for each, _, _ in lost),
         f"the report doubts the one shard that has lost {len(lost)} others",
     )
-    check(report["payments"], "the last cut has brought back payments that no surviving cut had")
+    last = str(report["shards"][1]["epoch"] + 1)
+    check(
+        any((row["shard"], row["epoch"]) == ("1", last) for row in rows["payments"]),
+        "the last epoch has payments that no surviving cut had",
+    )
+    posted = collections.Counter()
+    export = f"smt-node archive export postings ../archive --genesis-hash {net.hash}"
+    table = until("the new shards have segments", lambda: net.ada.run(export), 1, despite=Failed)
+    for row in csv.DictReader(io.StringIO(table)):
+        posted[row["account"]] += int(row["amount"])
+    check(
+        all(posted[address] == expected[address] for address in addresses),
+        "the postings since the founding add up to the balances",
+    )
 
     def verify(each, id):
         (net.user.home / "old.receipt").write_bytes(bytes.fromhex(each.receipts[id]))
         return net.user.attempt(
-            f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"
+            f"rm -f new.receipt; receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"
         )
 
     for each in payers:
@@ -519,12 +594,15 @@ def disks(stack, _):
         ),
         "an old receipt verifies if and only if its payment counts",
     )
-    check(not payers[0].submit(payers[0].signed[-2]), "a payment of the old network is refused")
+    old = Payer(net, keys[0], addresses)
+    net.number, number = rows["payments"][0]["network"], net.number
+    late, net.number = old.sign(accounts[old.address][1], new_id()), number
+    check(not old.submit(late), "a new payment for the old network is refused")
     again = net.user.attempt(
         f"smt-node wallet send --key-file payer.key --to {payee} --amount 77 --id {rent} --json"
     )
     check(
-        (again.returncode, json.loads(again.stdout)["kind"]) == (3, "too_old")
+        json.loads(again.stdout)["id"] == json.loads(sent.stdout)["id"]
         and net.account(payee) == accounts[payee],
         "a wallet does not repeat a payment of the old network",
     )
@@ -575,66 +653,73 @@ def survivor(stack, _):
     page = resized(RESTART, 1, 4)
     net.describe(page)
     net.choose_newest(net.refusal(page))
-    net.ada.run(f"{command(page, 'smt-node genesis build')}-receipt --from ../77.receipt")
-    report = json.loads((net.ada.folder / "net-receipt/restart.json").read_text())
+    summary = net.ada.run(f"{command(page, 'smt-node genesis build')}-receipt --from ../77.receipt")
     check(
-        [made["id"] for made in report["payments"]] == [paid[1].id] and report["skipped"],
+        "has made 1 payment," in summary and "voided 1 seq" in summary,
         "an archive's receipt brings its payment back, past a lost seq",
     )
     net.build(page.replace("--from ../exports", f"--from ../exports {net.ada.home}/archive"))
-    net.ada.env["SMT_ARCHIVE"] = "archive"
     net.start(page, 1)
-    del net.ada.env["SMT_ARCHIVE"]
     check(net.account(payee) == (777, 0), "the archive brings both payments back")
-    check_nothing_is_skipped(net, key, payee, lost_cursor, first_cursor)
+    check_lost_epochs(net, key, payee, lost_cursor, first_cursor)
 
     # Joe calls the restart off.
     net.joe.kill()
+    net.joe.folder = old_folder
     (old_folder / "state/1/exported").unlink()
     net.joe.spawn([start])
-    [url] = net.joe.nodes().values()
     until(
         "the old replica runs",
-        lambda: (launcher.call(url, "smt_nodeInfo") or {}).get("network", net.number) != net.number,
+        lambda: any(
+            (launcher.call(url, "smt_nodeInfo") or {}).get("network", net.number) != net.number
+            for url in net.joe.nodes().values()
+        ),
     )
 
 
-def check_nothing_is_skipped(net, key, payee, lost_cursor, first_cursor):
-    """After a restart, each list that would reach into the old network says so."""
-
-    def kind_of(read):
-        try:
-            return read()
-        except SmtError as error:
-            return error.kind
-
+def check_lost_epochs(net, key, payee, lost_cursor, first_cursor):
+    """A cursor of a lost epoch is undone, and all other lists have the recovered payments once."""
     with Connection([net.url], genesis=net.hash) as connection:
-        paid = Wallet(connection, key).pay(payee, 5, wait="credited")
-        kinds = [
-            kind_of(lambda: connection.incoming(payee, lost_cursor).next(60)),
-            kind_of(lambda: connection.incoming(payee).next(60)),
-            kind_of(lambda: list(connection.history(payee))),
-            kind_of(lambda: connection.call("smt_getEpochs", {"cursor": first_cursor})),
-            kind_of(lambda: connection.call("smt_getEpochs", {})),
-        ]
-        check(kinds == ["undone", *["pruned"] * 4], f"old cursors and whole lists fail: {kinds}")
-        arrived = connection.incoming(payee, "oldest").next(60)
-        check(arrived.id == paid.id and arrived.cursor > lost_cursor, "a part can be accepted")
+        paid = Wallet(connection, key).pay(payee, 5, wait="snapshotted")
+        try:
+            outcome = connection.incoming(payee, lost_cursor).next(60)
+        except SmtError as error:
+            outcome = error.kind
+        check(outcome == "undone", "a cursor of a lost epoch is undone")
+        stream = connection.incoming(payee)
+        amounts = [stream.next(60).amount for _ in range(3)]
+        check(amounts == [700, 77, 5], "a stream from the founding has every payment")
+    rows = read_rows(net, [first_cursor])[0]["payments"]
+    check([int(row["amount"]) for row in rows] == amounts, "so has an indexer")
     net.user.run("smt-node object logs registry --once")
     [url] = net.ada.nodes().values()
     until(
         "the archive has it", lambda: launcher.metrics(url)["smt_archive_last_epoch"] > paid.epoch
     )
-    pinned = f"--genesis-hash {net.hash}"
-    make = f"smt-node archive statement archive {payee} {pinned} --out statement"
-    verify = f"smt-node archive verify-statement statement {pinned}"
-    check("777 at the network's restart" in net.ada.run(make), "a statement names the restart")
-    for line in (f"{make}-2", verify, f"smt-node archive export payments archive {pinned}"):
-        refused = net.ada.attempt(f"{line} --from 2020-01-01")
-        check(
-            refused.returncode == 1 and "restart" in refused.stderr,
-            "a date before the restart is refused",
-        )
+    check(list(net.ada.home.glob("archive/root/*/*.lost")), "the lost segments are set aside")
+    net.ada.run(f"smt-node archive verify ../archive --genesis-hash {net.hash}")
+    lines = statement(net, "../archive", payee)["lines"]
+    check([int(line["change"]) for line in lines] == amounts, "one statement covers both networks")
+
+
+def statement(net, archive, address):
+    """Makes an account's statement since the founding, and returns what an auditor verifies."""
+    flags = f"--genesis-hash {net.hash} --from 2020-01-01"
+    net.ada.run(f"smt-node archive statement {archive} {address} {flags} --out {address}")
+    return net.ada.json(f"smt-node archive verify-statement {address} --account {address} {flags}")
+
+
+def changes_in_each_language(net, address, after, count):
+    """Returns the id, amount and cursor of the next changes, on which all libraries must agree."""
+    with Connection([net.url], genesis=net.hash) as connection:
+        stream = connection.changes(address, after)
+        found = [stream.next(120) for _ in range(count)]
+    python = "\n".join(f"{it.payment.id} {it.amount} {it.cursor}" for it in found)
+    script = ["node", "--experimental-websocket", Path(__file__).with_name("changes.mjs")]
+    for program in (script, [os.environ["SMT_TEST_CHANGES"]]):
+        other = launcher.run(*program, net.url, net.hash, address, after, count)
+        check(other == python, f"{Path(program[-1]).name} reads the same {count} changes as Python")
+    return found
 
 
 def fraud(stack, _):
@@ -676,9 +761,232 @@ def fraud(stack, _):
     check(f"{thief} by -32000" in net.build(page), "the build prints the adjustment")
     net.start(page, 3)
     check(
-        (net.supply, net.account(alice), net.account(thief)) == (old_supply, (50000, 0), (0, 0)),
+        (net.supply, net.account(alice), net.account(thief)) == (old_supply, (50000, 0), (0, 1)),
         "the new network has the old supply, and the named payer has lost nothing",
     )
+    changes = changes_in_each_language(net, thief, "", 2)
+    check(
+        {(it.kind, it.amount) for it in changes} == {("received", 32000), ("adjusted", -32000)},
+        "the thief's history has the adjustment",
+    )
+    check(
+        "-32000 by a restart" in net.user.run(f"smt-node wallet history {thief}"),
+        "so has the wallet",
+    )
+    url = next(url for url in net.ada.nodes().values() if url in net.urls["0"])
+    until("the archive has begun", lambda: launcher.metrics(url)["smt_archive_last_epoch"] > 0)
+    kinds = [line["kind"] for line in statement(net, "../archive", thief)["lines"]]
+    check(kinds == ["received", "adjusted"], "so has its statement")
+
+
+class Custodian:
+    """Runs the commands of docs/build/exchanges.md."""
+
+    PAGE = (ROOT / "docs/build/exchanges.md").read_text()
+
+    def __init__(self, net, person):
+        self.net, self.person, self.key = net, person, Key.make()
+        (file := person.home / "cold.key").write_text(self.key.export())
+        file.chmod(0o600)
+        shutil.copy(ROOT / "sdk/examples/custodian/custodian.py", person.home)
+        person.env["PYTHONPATH"] = str(ROOT / "sdk/python")
+        self.hot = self.run(f"init {self.key.address(PREFIX)}")
+
+    def attempt(self, words):
+        function = re.search(r"^custodian\(\).*", self.PAGE, re.M)[0].replace(
+            "python", sys.executable
+        )
+        return self.person.attempt(
+            f"url={self.net.url} hash={self.net.hash}; {function}; custodian {words}"
+        )
+
+    def run(self, words):
+        if (ran := self.attempt(words)).returncode != 0:
+            raise Failed(f"custodian {words}: {ran.stderr}")
+        return ran.stdout.strip()
+
+    def refill(self, amount):
+        line = f"{self.run(f'refill {amount}')} --key-file cold.key --out refill.hex"
+        self.person.run(f"rm -f refill.hex; {line}; smt-node wallet submit refill.hex")
+
+
+def planned(stack, _):
+    net, rich, keys = Aurora(stack), Key.make(), [key_in(shard) for shard in (0, 1, 2)]
+    section = RESTART.split("## A planned restart")[1].split("\n### ")[0]
+    commands = 4 * section.count("\neach$ ") + section.count("\nada$ ")
+    check(commands <= 17, f"four operators need {commands} commands")
+    addresses, library_keys = [key.address(PREFIX) for key in keys], [Key.make(), Key.make()]
+    funded = [rich, *keys, *library_keys]
+    # Only Ada keeps an archive at first, and all stores are pruned.
+    for operator in (net.ada, net.bob, net.eve, net.joe):
+        operator.env["SMT_RETAIN_EPOCHS"] = "64"
+    net.ada.env["SMT_ARCHIVE"], net.more = "state/1/archive", "epoch_ms = 200\n"
+    net.found("[accounts]\n" + "".join(f"{it.address(PREFIX)} = {10**9}\n" for it in funded), 1, 4)
+    del net.ada.env["SMT_ARCHIVE"]
+
+    def pay(payee, amount, payer=rich, **options):
+        with Connection([net.url], genesis=net.hash) as connection:
+            return Wallet(connection, payer).pay(payee, amount, timeout=120, **options)
+
+    def under_traffic(step):
+        """Runs `step` while each key pays, and then until their payments are refused."""
+        payers = [Payer(net, key, addresses) for key in keys]
+        for payer in payers:
+            payer.signed = [None] * net.account(payer.address)[1]
+            payer.start()
+        result = step()
+        for payer in payers:
+            payer.stops.set()
+            payer.join()
+        receipts.update(item for payer in payers for item in payer.receipts.items())
+        return result
+
+    receipts, customers = {}, {}
+    custodian = Custodian(net, net.user)
+    pay(custodian.hot, 100_000)
+    for name in (f"customer-{number}" for number in range(12)):
+        customers[name] = custodian.run(f"address {name}")
+        first = pay(customers[name], 50_000, id=(old_id := new_id()))
+    [indexer] = launcher.call(net.url, "smt_getEpochs", {})["next"]
+    with Connection([net.url], genesis=net.hash) as connection:
+        asleep = connection.newest_cursor(addresses[0])
+    library_id = new_id()
+    check(pay_with_libraries(net, library_keys, library_id) == ["paid"] * 2, "the libraries pay")
+    until(
+        "the stores have pruned the first deposits",
+        lambda: all(
+            launcher.metrics(url)["smt_first_epoch"] > first.epoch + 1
+            for url in net.bob.nodes().values()
+        ),
+        pause=1,
+    )
+    custodian.run("sync")
+    check(custodian.run("balance customer-0") == "50000", "the custodian books pruned deposits")
+    payee = Key.make().address(PREFIX)
+    custodian.run(f"withdraw first customer-0 {payee} 700")
+    recent, open_id = pay(payee, 1, id=(recent_id := new_id())), new_id()
+
+    # The first restart splits the shard.
+    page, net.more = resized(RESTART, 3, 4), ""
+    net.describe(page)
+    warning = net.bob.attempt(command(page, "smt-node restart")).stderr
+    check("become unverifiable" in warning, "an operator without an archive is warned")
+    wrong = net.bob.attempt(
+        f"{command(page, 'smt-node restart')} --confirm 0000-0000-0000-0000-0000"
+    )
+    check(wrong.returncode == 1 and "differ" in wrong.stderr, "another plan is not confirmed")
+    old_hash, old_supply = net.hash, net.supply
+    confirm = under_traffic(lambda: net.end(page))
+    with Connection([net.url], genesis=old_hash) as connection:
+        refused = launcher.reply(net.url, "smt_submitTransaction", {"payment": recent.signed.hex()})
+        check(refused["error"]["data"]["kind"] == "ended", "the old network says that it has ended")
+        check(list(connection.history(payee)), "it still serves reads")
+    net.hash, new_hash = old_hash, net.hash
+    check(pay_with_libraries(net, library_keys, open_id) == ["ended"] * 2, "so do the libraries")
+    (key_file := net.user.home / "rich.key").write_text(rich.export())
+    key_file.chmod(0o600)
+    sent = net.user.attempt(
+        f"smt-node wallet send --key-file rich.key --to {payee} --amount 1 --json"
+    )
+    check(json.loads(sent.stdout)["kind"] == "ended", "and the wallet")
+    net.hash = new_hash
+    net.joe.run("mv state/joe-1 aside")
+    check("only once" in net.joe.attempt(confirm).stderr, "a repeat grants no second first start")
+    net.joe.run("mv aside state/joe-1")
+    net.joe.run(confirm)
+    net.switch(page, 3)
+
+    again = pay(payee, 1, id=recent_id, wait="credited")
+    check(again.replayed and again.id == recent.id, "a paid id returns its old payment")
+    check(pay(customers[name], 50_000, id=old_id).id == first.id, "also from the archive")
+    check(not pay(payee, 2, id=open_id).replayed, "an open id pays")
+    balance = net.account(net.faucet)
+    check(pay_with_libraries(net, library_keys, library_id) == ["paid"] * 2, "the libraries repeat")
+    check(net.account(net.faucet) == balance, "and pay nothing twice")
+    custodian.run("sync")
+    custodian.run("sweep")
+    custodian.refill(20_000)
+
+    # An exchange's own follower has no file of a founder.
+    join = f"smt-node join {net.url} --genesis-hash {net.hash} --state own --follow 0"
+    join += f" --archive own-archive --rpc {HOST}:0"
+    net.user.run("mkdir own-archive; cp ../ada/net/genesis.bin own-archive")
+    net.user.spawn([join])
+    made = f"smt-node archive statement own-archive {addresses[0]} --from 2020-01-01"
+    made += f" --genesis-hash {net.hash} --out own.statement"
+    until("the follower's archive gives a statement", lambda: net.user.run(made), 2, despite=Failed)
+    net.user.kill()
+
+    # A payer's shard dies after it has paid.
+    dead = next(urls for urls in net.urls.values() if urls != net.urls_of(net.faucet))
+    payer = next(key for key in keys if net.urls_of(key.address(PREFIX)) == dead)
+    lucky = next(name for name, address in customers.items() if net.urls_of(address) != dead)
+    before = int(custodian.run(f"balance {lucky}"))
+    pay(customers[lucky], 9, payer, wait="credited")
+    states = [state for it in net.operators for state, url in it.nodes().items() if url in dead]
+    pids = [int((state / "lock").read_text()) for state in states]
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    custodian.attempt("--timeout 15 sync")
+    check(int(custodian.run(f"balance {lucky}")) == before + 9, "a dead neighbour holds nothing up")
+    for pid in pids:
+        os.kill(pid, signal.SIGCONT)
+    until("the shard is back", lambda: all(map(launcher.is_ready, dead)), pause=1)
+    custodian.run(f"withdraw second customer-1 {payee} 800")
+
+    # The second restart splits again, changes the fee, and Joe leaves.
+    page = resized(RESTART, 9, 3).replace("../faucet", "../../faucet")
+    net.operators, net.more = net.operators[:3], "epoch_ms = 2000\n"
+    net.describe(page, "[limits]\nfee = 77\n")
+
+    def shows_fee(preview):
+        check(
+            re.search(r"limits.fee changes from \d+ to 77", preview.stdout),
+            "the trial prints the new fee",
+        )
+
+    under_traffic(lambda: net.end(page, shows_fee))
+    net.switch(page, 9)
+    check(net.supply == old_supply, "the supply is unchanged")
+    pay(customers["customer-2"], 3)
+    pay(addresses[1], 4, keys[0], wait="credited")
+    for words in ("sync", f"withdraw second customer-1 {payee} 800", "sweep", "sync"):
+        custodian.run(words)
+    debts = 12 * 50_000 + 9 + 3 - 700 - 800
+    check(custodian.run("reconcile").endswith(f"debts {debts}"), "the custodian's books balance")
+    check(net.account(payee)[0] == 1 + 2 + 700 + 800, "each withdrawal has paid once")
+
+    rows = read_rows(net, [indexer])[0]
+    ids = [row["id"] for row in rows["payments"]]
+    check(
+        len(ids) == len(set(ids)) and receipts.keys() <= set(ids),
+        f"the indexer has each of {len(receipts)} final payments once",
+    )
+    own = [row for row in rows["payments"] if addresses[0] in (row["payer"], row["payee"])]
+    changes = changes_in_each_language(net, addresses[0], asleep, len(own))
+    balance = net.account(addresses[0])[0]
+    check(
+        10**9 + sum(it.amount for it in changes) == balance,
+        "books that have slept equal the balance",
+    )
+    check(len({it.payment.network for it in changes}) == 3, "they span all three networks")
+    [archive] = [
+        state for state, url in net.ada.nodes().items() if url in net.urls_of(addresses[0])
+    ]
+    proven = statement(net, archive / "archive", addresses[0])
+    check(
+        (int(proven["closing"]["balance"]), len(proven["lines"])) == (balance, len(own)),
+        "one statement covers everything",
+    )
+
+    (net.user.home / "old.receipt").write_bytes(first.receipt)
+    with Connection([net.url], genesis=net.hash) as connection, contextlib.suppress(SmtError):
+        check(not connection.verify_receipt(first.receipt), "the old keys prove nothing")
+    net.user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}")
+    for operator in net.operators:
+        operator.kill()
+    verified = net.user.json("smt-node receipt verify new.receipt")
+    check(verified["id"] == first.id, "an exchanged receipt verifies offline")
 
 
 def growth(stack, options):
@@ -736,16 +1044,20 @@ def growth(stack, options):
         return user.json(f"smt-node object show --from alice {flags}")
 
     old_gas = {shard: holdings(f"--rpc {net.urls[shard][0]}")["gas"] for shard in "12"}
-    # This trade is still on its way when the network stops.
+    # This trade may still be on its way when the network ends.
     call(f"{gold} transfer_and_call {exchange} 1000 3600")
     old_supply = net.supply
 
-    net.export()
+    net.operators.append(net.joe)
     net.more, net.has_proofs = "", not options.no_proofs
     net.describe(RESTART)
-    net.build(RESTART)
+    net.end(RESTART)
     check(net.supply == old_supply, "the supply is unchanged")
-    net.start(RESTART, 9)
+    # Joe joins only now, so he builds from Ada's exports.
+    shutil.copytree(net.ada.folder / "exports", net.joe.home / "exports")
+    net.joe.run(command(RESTART, "smt-node genesis build"))
+    net.joe.run(re.search(r"\$ (for n in .* init .*)", RESTART)[1])
+    net.switch(RESTART, 9)
     check([len(urls) for urls in net.urls.values()] == [4] * 9, "nine shards of four are ready")
     awaits("963626", f"{silver} balance {alice}")
     check(True, "the trade that was on its way has ended")
@@ -788,9 +1100,8 @@ def growth(stack, options):
         publish("counter.wasm", "1.0") not in (gold, silver, exchange, tournament),
         "a new object gets a new address",
     )
-    shutil.copy(net.ada.folder / "net/restart.json", user.home)
     check(
-        "still counts"
+        "proven it anew"
         in user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"),
         "an old receipt verifies",
     )
@@ -810,7 +1121,7 @@ def growth(stack, options):
     for operator in net.operators:
         operator.kill()
     words = command(RESTART, "smt-node dev").split()[2:]
-    with launcher.Dev(*words, cwd=net.ada.home) as copy:
+    with launcher.Dev(*words, cwd=net.ada.folder) as copy:
         balance = launcher.call(
             copy.urls[0],
             "smt_getAccount",
@@ -823,7 +1134,7 @@ def main():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    tests = {test.__name__: test for test in (disks, survivor, fraud, growth)}
+    tests = {test.__name__: test for test in (disks, survivor, fraud, planned, growth)}
     parser.add_argument("tests", nargs="*", metavar="|".join(tests))
     parser.add_argument("--no-proofs", action="store_true")
     options = parser.parse_args()

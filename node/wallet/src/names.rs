@@ -213,14 +213,18 @@ impl Names {
         Err(NamesError::Unknown { name: name.clone(), known: known.join(", ") })
     }
 
-    /// Chooses a name for `network`: the name that its genesis already has, or else the first free
-    /// one for its kind (`testnet`, `testnet-2` and so on).
+    /// Chooses a name for `network`: the name that its genesis or an ancestor already has, or else
+    /// the first free one for its kind (`testnet`, `testnet-2` and so on).
     fn name_for(&self, network: &Network) -> NetworkName {
-        let is_same = |name: &&NetworkName| {
-            self.networks.get(name).is_some_and(|named| named.genesis_hash == network.hash())
-        };
-        if let Some(name) = self.default.iter().chain(self.networks.keys()).find(is_same) {
-            return name.clone();
+        let genesis = network.genesis();
+        let ancestors = genesis.ancestors().iter().filter(|_| !genesis.is_development());
+        for hash in [network.hash()].into_iter().chain(ancestors.map(|old| old.genesis_hash)) {
+            let is_same = |name: &&NetworkName| {
+                self.networks.get(name).is_some_and(|named| named.genesis_hash == hash)
+            };
+            if let Some(name) = self.default.iter().chain(self.networks.keys()).find(is_same) {
+                return name.clone();
+            }
         }
         let stem = match network.genesis().kind() {
             NetworkKind::Development => "devnet",

@@ -228,6 +228,7 @@ pub fn advice(failure: &Failure, cancel: &str, revoke: &str) -> String {
         "too_old" => format!(
             "Another node may remember it. If none does, run `smt-node {revoke}`, and then {SEARCH}"
         ),
+        "ended" => "First pin the new network with `smt-node network add`".to_owned(),
         "revoked" => {
             format!("It can never pay again. To learn whether it has paid before, {SEARCH}")
         }

@@ -56,6 +56,7 @@ _TURNED_AWAY = {
     "bad_signature",
     "expires_too_late",
     "no_gas",
+    "ended",
     "operation_too_long",
     "unknown_object",
     "weak_key",

@@ -52,7 +52,9 @@ async def credit(
         payment = history_receipt.verify(
             network, reply.hex("receipt"), address_bytes(account, network.prefix)
         )
-        need(payment.id == id and not payment.signed, "it is for another payment")
+        # Before a split, the payer may have been in the payee's shard, which then has no credit.
+        is_credit = not payment.signed or payment.network != network.number
+        need(payment.id == id and is_credit, "it is for another payment")
     return payment
 
 

@@ -41,7 +41,7 @@ _CURSOR = re.compile("[0-9a-f]{0,256}")
 #: The word that begins a stream with the oldest entry that the endpoint has.
 _OLDEST = "oldest"
 
-ChangeKind: TypeAlias = Literal["received", "paid", "returned", "collected"]
+ChangeKind: TypeAlias = Literal["received", "paid", "returned", "collected", "adjusted"]
 
 
 @dataclass(frozen=True)
@@ -49,7 +49,8 @@ class Change:
     """A verified change of an account's balance."""
 
     #: `paid` includes cancellations and revocations. `returned` is money that an object has sent
-    #: back, or has left when it was destroyed. `collected` is the fees of an epoch.
+    #: back, or has left when it was destroyed. `collected` is the fees of an epoch, and
+    #: `adjusted` is a restart's settlement of money that did not add up.
     kind: ChangeKind
     #: If the account has paid, this is negative and includes the fee.
     amount: int
@@ -86,6 +87,10 @@ class HistoryEntry:
     cursor: str
     #: The object's reason, if it has returned the money because it refused the payment.
     refusal: Refusal | None = None
+    #: Whether the entry is not a payment, but a restart's change of the balance.
+    adjusted: bool = False
+    #: The number of the earlier network, if the entry is from before a restart.
+    network: int | None = None
 
 
 async def history(
@@ -210,6 +215,8 @@ def _explained(error: SmtError) -> SmtError:
 
 def _kind(entry: HistoryEntry, account: Address) -> ChangeKind:
     """Returns the kind of change that an entry claims to be."""
+    if entry.adjusted:
+        return "adjusted"
     if entry.direction == "out":
         return "paid"
     return _kind_of_arrival(account, entry.counterparty, entry.returned)
@@ -231,9 +238,10 @@ async def _verified(
 ) -> Change:
     """Fetches and verifies an entry's receipt. Only the cursor and the time come from the entry."""
     kind = _kind(entry, account)
-    payer = account if kind == "paid" else entry.counterparty
+    payer = account if kind in ("paid", "adjusted") else entry.counterparty
     shards = {network.shard_of(split_address(address)[1]) for address in (payer, account)}
-    if len(shards) == 1 and not _is_object(payer) and kind != "collected":
+    is_signed_here = len(shards) == 1 and not _is_object(payer) and kind != "collected"
+    if is_signed_here and entry.network is None:
         payment = await evidence.receipt(endpoints, network, entry.id)
     else:
         payment = await _credit(endpoints, network, entry, account)
@@ -243,10 +251,14 @@ async def _verified(
         and payment.amount > 0
         and kind == _kind_of_arrival(account, payer, is_reply)
     )
-    if payment.payer != payer or not (kind == "paid" or has_arrived):
+    if payment.adjustment is not None:
+        is_match, amount = kind == "adjusted", payment.adjustment
+    elif kind == "paid":
+        is_match, amount = True, -payment.amount - (0 if is_reply else network.fee_of(payment))
+    else:
+        is_match, amount = has_arrived, payment.amount
+    if payment.payer != payer or not is_match:
         raise bad_reply("the receipt does not match its entry")
-    fee = 0 if is_reply else network.fee
-    amount = -payment.amount - fee if kind == "paid" else payment.amount
     payment = dataclasses.replace(payment, cursor=entry.cursor, time=entry.time)
     return Change(kind, amount, payment, entry.time, entry.cursor)
 
@@ -289,6 +301,8 @@ def _entry(entry: Reply) -> HistoryEntry:
         time=_time(entry),
         collected=entry.flag("collected"),
         returned=entry.flag("returned"),
+        adjusted=entry.flag("adjusted"),
+        network=entry.count("network") if entry.has("network") else None,
         cursor=_cursor(entry, "cursor"),
         refusal=Refusal(entry.part("refusal").text("kind"), entry.part("refusal").text("text"))
         if entry.has("refusal")

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from .codec import Reader, content, need
 from .committee import HAND_OVERS_MAX, HandOver, Header, read_signatures
-from .key import account_of, address_text, digest, is_signed
+from .key import account_of, address_text, digest, is_signed, shard_at
 from .payment import CALL_BYTES_MAX, SENT_BYTES_MAX, Payment, Record, Refusal
 from .proofs import SlotProof, slot_key
 
@@ -28,6 +28,8 @@ _KIND_BYTES_MAX, _TEXT_BYTES_MAX = 128, 512
 _RECORDED = b"\x02"
 #: The first byte of a record, for a credit and for a signed payment.
 _CREDIT, _SIGNED = 0, 2
+#: Why a receipt with the signatures of an earlier network is refused.
+UNANCHORED = "it is from before a restart. `smt-node receipt verify` exchanges it for a valid one"
 
 
 def verify(
@@ -38,6 +40,7 @@ def verify(
     The receipt must come from the payer's shard or, for a credit, from the payer's or the payee's.
     If `account` is given, that shard must also be the shard of `account`. With
     `refuse_closed`, only the last header of a committee that is known to have closed counts.
+    A receipt from before a restart must lead to a last header, which the genesis names.
     """
     reader = Reader(content(receipt, MARK))
     header, signatures = Header.read(reader), read_signatures(reader)
@@ -51,16 +54,25 @@ def verify(
 
     tag = reader.number(1)
     need(tag in (_CREDIT, _SIGNED), "it is not of a payment")
+    number = int.from_bytes(header.home[:4], "little")
     payment, homes = (_read_signed if tag == _SIGNED else _read_credit)(
-        network, reader, slot, receipt
+        network.prefix, number, reader, slot, receipt
     )
     reader.end()
 
+    old = network.ancestor(number)
+    level = (old or network).level
     need(
-        shard in map(network.shard_of, homes)
-        and (not account or network.shard_of(account) == shard),
+        any(shard_at(level, home) == shard for home in homes)
+        and (not account or shard_at(level, account) == shard),
         "it is of another shard",
     )
+    if old:
+        need(
+            header.digest == old.last_headers[shard] and not signatures and not hand_overs,
+            UNANCHORED,
+        )
+        return payment
     # Verify the hand-overs from genesis on. The last committee that they appoint must have signed
     # the header, and no hand-over that we know may have closed it before the header's epoch.
     succession = network.succession(shard)
@@ -71,7 +83,7 @@ def verify(
 
 
 def _read_credit(
-    network: "Network", reader: Reader, slot: SlotProof, receipt: bytes
+    prefix: str, network: int, reader: Reader, slot: SlotProof, receipt: bytes
 ) -> tuple[Payment, list[bytes]]:
     """Reads a credit and checks that the transaction trie contains it.
 
@@ -86,10 +98,10 @@ def _read_credit(
         reader.take(32),
         reader.number(8),
     )
-    accounts = address_text(payer, network.prefix), address_text(payee, network.prefix)
+    accounts = address_text(payer, prefix), address_text(payee, prefix)
     # The memo is empty until `_with_content` reads it, and a credit has no signed bytes.
     credit = _with_content(
-        reader, Payment(id.hex(), *accounts, amount, b"", seq, slot.epoch, receipt, b"")
+        reader, Payment(id.hex(), *accounts, amount, b"", seq, slot.epoch, receipt, b"", network)
     )
     # `slot.value` verifies the trie path for a key, and returns the value of its leaf.
     need(
@@ -100,7 +112,7 @@ def _read_credit(
 
 
 def _read_signed(
-    network: "Network", reader: Reader, slot: SlotProof, receipt: bytes
+    prefix: str, network: int, reader: Reader, slot: SlotProof, receipt: bytes
 ) -> tuple[Payment, list[bytes]]:
     """Reads a signed payment, and checks its signature and its leaf in the transaction trie.
 
@@ -108,7 +120,7 @@ def _read_signed(
     """
     start, record = reader.at, Record.read(reader)
     payer = account_of(record.payer)
-    need(record.network == network.number, "it is of another network")
+    need(record.network == network, "it is of another network")
     need(is_signed(record.payer, record.id, reader.take(64)), "the payer has not signed")
     # `slot.value` verifies the trie path for the payer's seq. The leaf of a paid seq is a zero byte
     # followed by the payment's id.
@@ -116,19 +128,22 @@ def _read_signed(
         slot.value(slot_key(payer, record.seq)) == b"\0" + record.id,
         "the history does not have the payment",
     )
-    return record.proven(network.prefix, slot.epoch, receipt, reader.since(start)), [payer]
+    return record.proven(prefix, slot.epoch, receipt, reader.since(start)), [payer]
 
 
 def _with_content(reader: Reader, credit: Payment) -> Payment:
     """Reads a credit's last field, and returns `credit` with that field set.
 
-    The field is a payment's memo, or the answer or the refusal in an object's reply.
+    The field is a payment's memo, the answer or refusal of an object, or an adjustment's sign.
     """
     match reader.number(1):
         case 0:
             return dataclasses.replace(credit, memo=reader.take(reader.count(CALL_BYTES_MAX)))
         case 1:
             return dataclasses.replace(credit, answer=reader.take(reader.count(SENT_BYTES_MAX)))
+        case 4:
+            change = -credit.amount if reader.number(1) else credit.amount
+            return dataclasses.replace(credit, amount=0, adjustment=change)
         case tag:
             need(tag == 2, "its credit is malformed")
             kind, text = (

@@ -207,3 +207,8 @@ def address_bytes(text: Address, prefix: str) -> bytes:
             final=True,
         )
     return address
+
+
+def shard_at(level: int, address: bytes) -> int:
+    """Returns the index of the shard in which a 32-byte address lives, among `3**level`."""
+    return int(int.from_bytes(address) * 3**level >> 256)

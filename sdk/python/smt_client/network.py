@@ -21,7 +21,7 @@ from .committee import (
     read_members,
 )
 from .error import SmtError, invalid
-from .key import account_of, digest, is_signed, object_of
+from .key import account_of, digest, is_signed, object_of, shard_at
 from .payment import Payment, Record
 from .poseidon import P, halves, poseidon
 from .reply import Reply, unhex
@@ -47,20 +47,28 @@ class Currency(NamedTuple):
     decimals: int
 
 
-def _read_ancestors(reader: Reader) -> list[str]:
-    """Reads the section that a genesis file has if it restarts an earlier network.
+class Ancestor(NamedTuple):
+    """A network that a later one continues after a restart."""
 
-    Returns the genesis hashes of the earlier networks, and skips the rest of the section.
-    """
-    # Skip the tag byte. Each ancestor is a network number followed by a genesis hash.
-    reader.take(1)
-    ancestors = [reader.take(4 + 32)[4:].hex() for _ in range(reader.number(4))]
-    _starts, _last_headers, _report = (
-        reader.take(80 * reader.number(4)),
-        reader.take(41 * reader.number(4)),
-        reader.take(32),
-    )
-    _pool = reader.take(45 * reader.number(1))
+    number: int
+    #: The genesis hash, in hex.
+    hash: str
+    fee: int
+    level: int
+    #: The digest of each shard's last header. An old record counts only with a path to one.
+    last_headers: list[bytes]
+
+
+def _read_ancestors(reader: Reader) -> list[Ancestor]:
+    """Reads the section that a genesis file has if it restarts an earlier network."""
+    _tag, ancestors = reader.take(1), []
+    for _ in range(reader.number(4)):
+        number, hash = reader.number(4), reader.take(32).hex()
+        fee, level = reader.number(8), reader.number(1)
+        # Each last header is an epoch, a digest and a time.
+        digests = [reader.take(48)[8:40] for _ in range(reader.number(4))]
+        ancestors.append(Ancestor(number, hash, fee, level, digests))
+    _starts, _pool = reader.take(80 * reader.number(4)), reader.take(45 * reader.number(1))
     return ancestors
 
 
@@ -148,7 +156,7 @@ class Network:
         self.currency = _read_currency(reader) if file.startswith(b"\2", reader.at) else None
         # Skip the shielded pool's section, because this library makes no private payments.
         reader.take(1 + _POOL_BYTES if file.startswith(b"\3", reader.at) else 0)
-        #: If this network is a restart of earlier ones, their genesis hashes in hex, newest first.
+        #: The networks that this one continues, newest first.
         self.ancestors = _read_ancestors(reader) if file.startswith(b"\4", reader.at) else []
         reader.end()
 
@@ -185,9 +193,17 @@ class Network:
         except Unproven as error:
             raise SmtError("bad_receipt", f"the receipt proves nothing: {error}") from None
 
+    def ancestor(self, number: int) -> Ancestor | None:
+        """Returns the earlier network with this number, if this one continues it."""
+        return next((old for old in self.ancestors if old.number == number), None)
+
+    def fee_of(self, payment: Payment) -> int:
+        """Returns the fee that a verified payment has cost, which a restart may have changed."""
+        return (self.ancestor(payment.network) or self).fee
+
     def shard_of(self, address: bytes) -> int:
         """Returns the index of the shard in which a 32-byte address lives."""
-        return int(int.from_bytes(address) * 3**self.level >> 256)
+        return shard_at(self.level, address)
 
     def shard_word(self, shard: int) -> str:
         """Returns a shard's name in RPC requests: its trits, as in `0.2`, or `root` if alone."""
@@ -241,6 +257,7 @@ class Network:
         record = Record.read(reader)
         signature, payer = reader.take(64), account_of(record.payer)
         signed, shard = reader.since(start), self.shard_of(payer)
+        need(not self.ancestor(record.network), history_receipt.UNANCHORED)
         need(
             home == self._home(shard) and record.network == self.number,
             "it is of another network or shard",

@@ -67,6 +67,8 @@ class Payment:
     #: The payment's bytes with the payer's signature. Empty if the receipt proves a credit, such as
     #: an object's payment or reply.
     signed: bytes = field(repr=False)
+    #: The number of the network that has made the payment. It changes with each restart.
+    network: int
     #: The id that was given to `Wallet.pay`, or None if the payment has none.
     request_id: str | None = None
     #: How far the payment has got, such as `credited` once the payee has the money. A stage after
@@ -86,6 +88,8 @@ class Payment:
     #: Set only if this value represents a reply by which an object refuses a payment and returns
     #: the money.
     refusal: Refusal | None = None
+    #: Set if this is no payment, but a restart's change of the payee's balance. `amount` is then 0.
+    adjustment: int | None = None
 
     @property
     def state(self) -> Literal["paid", "cancelled", "revoked"]:
@@ -167,5 +171,6 @@ class Record:
             epoch,
             receipt,
             signed,
+            self.network,
             str(self.request_id) if self.request_id.int else None,
         )

@@ -64,6 +64,14 @@ class Request:
     def error(self, kind: str, message: str, **flags: Any) -> SmtError:
         return SmtError(kind, message, details=self.details(), **flags)
 
+    def note_error(self, error: SmtError) -> None:
+        """Gives the request up if the error of its submission says that retrying cannot help."""
+        if error.kind == "ended":
+            self.result = self.error("ended", error.message, from_node=True)
+        # The endpoint may remember the id's time although too few other replicas do.
+        elif error.kind == "too_old":
+            self.note_too_old()
+
     def note_too_old(self) -> None:
         """Gives the request up, unless it is a revocation, which no id is too old for."""
         self.is_due = (self.terms.amount, self.terms.memo) == (0, REVOKE_MEMO)
@@ -193,8 +201,7 @@ class Sender:
             try:
                 reply = await ask("smt_submitTransaction", payment=signed[0], wait="final")
             except SmtError as error:
-                if error.kind == "too_old":
-                    due[0].note_too_old()
+                due[0].note_error(error)
                 if due[0].result is None:
                     raise
                 return
@@ -205,9 +212,8 @@ class Sender:
         for request, outcome in zip(due, outcomes):
             if outcome.has("result") and outcome.part("result").has("receipt"):
                 self._accept(request, outcome.part("result"))
-            # The endpoint may remember the id's time although too few other replicas do.
-            elif outcome.has("error") and outcome.error().kind == "too_old":
-                request.note_too_old()
+            elif outcome.has("error"):
+                request.note_error(outcome.error())
         if _unsettled(due):
             errors = (outcome.error() for outcome in outcomes if outcome.has("error"))
             raise next(errors, SmtError("not_yet", "the payment has no receipt yet", True))

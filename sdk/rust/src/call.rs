@@ -41,7 +41,8 @@ const RATE_WAIT: Duration = Duration::from_secs(2);
 const UNSENT: &[&str] =
     &["closed", "no_genesis", "timeout", "unreachable", "wrong_clock", "wrong_network"];
 /// The error kinds with which an endpoint turns a call away without accepting it.
-const TURNED_AWAY: &[&str] = &["access_denied", "expires_too_late", "no_gas", "unknown_object"];
+const TURNED_AWAY: &[&str] =
+    &["access_denied", "ended", "expires_too_late", "no_gas", "unknown_object"];
 /// The words in a verdict that name a failure of the program, and not its own refusal.
 const FAILURES: &[&str] =
     &["invalid_arguments", "out_of_fuel", "panicked", "trapped", "unknown_method"];

@@ -65,6 +65,8 @@ pub enum ChangeKind {
     Returned,
     /// The account has collected the fees of an epoch.
     Collected,
+    /// A restart of the network has changed the balance, to settle money that did not add up.
+    Adjusted,
 }
 
 impl ChangeKind {
@@ -118,6 +120,10 @@ pub struct HistoryEntry {
     /// Whether the entry records the fees that a fee account collected in an epoch, rather than a
     /// payment.
     pub collected: bool,
+    /// Whether the entry is a restart's change of the balance, rather than a payment.
+    pub adjusted: bool,
+    /// The number of the earlier network, if the entry is from before a restart.
+    pub network: Option<u32>,
     /// The entry's position in the history, for [`Connection::incoming`].
     pub cursor: String,
 }
@@ -275,6 +281,8 @@ impl HistoryEntry {
             returned: entry["returned"] == true,
             refusal: entry.get("refusal").map(read_refusal).transpose()?,
             collected: entry["collected"] == true,
+            adjusted: entry["adjusted"] == true,
+            network: entry["network"].as_u64().and_then(|number| number.try_into().ok()),
             cursor: cursor(entry, "cursor")?,
         })
     }
@@ -282,6 +290,7 @@ impl HistoryEntry {
     /// Returns the kind of change that the entry claims to be in the history of `account`.
     fn kind(&self, account: Address) -> ChangeKind {
         match self.direction {
+            _ if self.adjusted => ChangeKind::Adjusted,
             Direction::Out => ChangeKind::Paid,
             Direction::In => ChangeKind::of_arrival(account, self.counterparty, self.returned),
         }
@@ -415,7 +424,8 @@ impl Follower {
         let shard = account.raw().shard(network.genesis().level);
         let is_signed_here = shard.contains(&payer.raw())
             && !payer.raw().is_object()
-            && kind != ChangeKind::Collected;
+            && kind != ChangeKind::Collected
+            && entry.network.is_none();
         let payment = if is_signed_here {
             let id = PaymentId(Digest::from_hex(&entry.id).ok_or_else(|| unreadable("id"))?);
             let reply = self.connection.call("smt_getReceipt", &json!({ "id": entry.id })).await?;
@@ -425,7 +435,7 @@ impl Follower {
                 json!({ "id": entry.id, "address": account.to_string(), "cursor": entry.cursor });
             let reply = self.connection.call("smt_getHistoryReceipt", &params).await?;
             let (header, credit) = network.credit(&hex_field(&reply, "receipt")?)?;
-            if header.shard != shard {
+            if !header.shard.contains(&account.raw()) {
                 return Err(bad_reply("the endpoint has sent the receipt of another shard"));
             }
             credit
@@ -435,8 +445,12 @@ impl Follower {
             && kind == ChangeKind::of_arrival(account, payment.payer, payment.is_reply());
         let amount = match kind {
             _ if payment.id != entry.id || payment.payer != payer => None,
+            ChangeKind::Adjusted => payment.adjustment.filter(|_| payer == account),
+            _ if payment.adjustment.is_some() => None,
             ChangeKind::Paid if payment.is_reply() => Some(-i128::from(payment.amount)),
-            ChangeKind::Paid => Some(-i128::from(payment.amount) - i128::from(network.fee())),
+            ChangeKind::Paid => {
+                Some(-i128::from(payment.amount) - i128::from(network.fee_of(&payment)))
+            }
             _ => has_arrived.then_some(payment.amount.into()),
         };
         let amount = amount.ok_or_else(|| bad_reply("the receipt does not match its entry"))?;

@@ -12,6 +12,7 @@
 //! so its keys can forge one, provided that it is dated before the hand-over.
 //!
 //! A *history receipt* proves one record, such as a payment or a credit, in the history of a shard.
+//! One from before a restart must lead to a last header, which the genesis names.
 
 use crate::error::{bad_reply, decode, hex_field, unreadable};
 use crate::{Error, Payment, Prefix, Result, lock};
@@ -20,13 +21,14 @@ use smt_types::crypto::Field;
 use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
 use smt_types::header::HeaderError;
 use smt_types::proof::{
-    AccountProofError, HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, Record,
+    AccountProofError, Authority, HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES,
+    Record,
 };
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
 use smt_types::verdict::{Finding, Verdict, VerdictError};
 use smt_types::{
-    Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver, NetworkKind, PaymentId,
-    RealChecker, Receipt, ShardAddress, SnapshotHeader, Succession,
+    Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver, NetworkId, NetworkKind,
+    PaymentId, RealChecker, Receipt, ShardAddress, SnapshotHeader, Succession,
 };
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::fmt;
@@ -149,6 +151,12 @@ impl Network {
         self.genesis.limits.fee().0
     }
 
+    /// Returns the fee that a verified payment has cost, which a restart may have changed since.
+    pub fn fee_of(&self, payment: &Payment) -> u64 {
+        let old = self.genesis.ancestor(NetworkId(payment.network));
+        old.map_or(self.fee(), |old| old.fee.0)
+    }
+
     /// The name and decimals of the network's currency, if the genesis has them. Amounts in this
     /// library are always base units.
     pub fn currency(&self) -> Option<smt_types::Currency> {
@@ -195,19 +203,27 @@ impl Network {
     /// its header's epoch to another committee.
     pub fn verify_record(&self, receipt: &[u8]) -> Result<(HistoryReceipt, Record), ProofError> {
         let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
-        let record = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?.clone();
-        self.check_known_hand_overs(&receipt)?;
+        let record =
+            self.with_authority(&receipt, |by| receipt.verify(by, &RealChecker).cloned())?;
         Ok((receipt, record))
     }
 
-    /// Learns the new hand-overs of a verified history receipt. Fails if the known hand-overs
-    /// assign its header's epoch to another committee.
-    fn check_known_hand_overs(&self, receipt: &HistoryReceipt) -> Result<(), ProofError> {
+    /// Runs `verify` with what vouches for a history receipt, and then learns its new hand-overs.
+    /// Fails if the known hand-overs assign its header's epoch to another committee.
+    fn with_authority<T>(
+        &self,
+        receipt: &HistoryReceipt,
+        verify: impl FnOnce(Authority<'_>) -> Result<T, HistoryReceiptError>,
+    ) -> Result<T, ProofError> {
+        if let Some(old) = self.genesis.ancestor(receipt.header.network) {
+            return Ok(verify(Authority::Ancestor(old))?);
+        }
+        let verified = verify(Authority::Committee(&*self.committee(receipt.header.shard)?))?;
         let succession = self.learn(receipt.header.shard, &receipt.hand_overs)?;
         if !receipt.header.is_of(succession.at(receipt.header.epoch)) {
             return Err(ProofError::Receipt(ReceiptError::Foreign));
         }
-        Ok(())
+        Ok(verified)
     }
 
     /// Verifies a credit's history receipt from an endpoint. Returns the signed header, and the
@@ -215,12 +231,18 @@ impl Network {
     pub(crate) fn credit(&self, bytes: &[u8]) -> Result<(SnapshotHeader, Payment)> {
         let (receipt, record) =
             self.verify_record(bytes).map_err(|error| bad_reply(error.to_string()))?;
-        let Record::Credit(credit) = record else {
-            return Err(bad_reply("the receipt proves no credit"));
+        let (epoch, bytes) = (receipt.proof.slot.epoch, bytes.to_vec());
+        let payment = match record {
+            Record::Credit(credit) => {
+                Payment::of_credit(self.prefix(), receipt.header.network, &credit, epoch, bytes)
+            }
+            // Before a split, the payer may have been in the payee's shard.
+            Record::Payment(signed) if receipt.header.network != self.genesis.network => {
+                Payment::new(self.prefix(), &signed, epoch, bytes)
+            }
+            _ => return Err(bad_reply("the receipt proves no credit")),
         };
-        let credit =
-            Payment::of_credit(self.prefix(), &credit, receipt.proof.slot.epoch, bytes.to_vec());
-        Ok((receipt.header, credit))
+        Ok((receipt.header, payment))
     }
 
     /// Verifies that `receipt` proves the reply of `object` to the payment `id`, and returns that
@@ -239,6 +261,9 @@ impl Network {
             return Err(bad_reply(
                 "the endpoint has sent another receipt than that of the object's reply",
             ));
+        }
+        if header.network != self.genesis.network {
+            return Ok(reply);
         }
         // Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
         // refusal would make the user pay again.
@@ -272,11 +297,13 @@ impl Network {
         if HistoryReceipt::is_one(receipt) {
             let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
             let proven =
-                receipt.verify_payment(&*self.committee(receipt.header.shard)?, &RealChecker)?;
-            self.check_known_hand_overs(&receipt)?;
+                self.with_authority(&receipt, |by| receipt.verify_payment(by, &RealChecker))?;
             return Ok((None, proven));
         }
         let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES)?;
+        if self.genesis.ancestor(receipt.header.network).is_some() {
+            return Err(HistoryReceiptError::Unanchored.into());
+        }
         let proven = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
         // The receipt could omit or contradict a hand-over that we know.
         let succession = self.learn(receipt.header.shard, &receipt.hand_overs)?;

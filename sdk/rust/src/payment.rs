@@ -31,6 +31,8 @@ pub struct Payment {
     pub memo: Vec<u8>,
     /// The payment's sequence number among the payer's payments.
     pub seq: u64,
+    /// The number of the network that has made the payment. It changes with each restart.
+    pub network: u32,
     /// An upper bound on the epoch whose cut contains the payment.
     pub epoch: u64,
     /// The receipt that proves the fields above. `smt-node receipt verify` can check it too.
@@ -40,6 +42,8 @@ pub struct Payment {
     pub answer: Option<Vec<u8>>,
     /// Why the object returns the amount, if this is a reply that refuses a payment.
     pub refusal: Option<Refusal>,
+    /// Set if a restart has changed the payee's balance without a payment. `amount` is then 0.
+    pub adjustment: Option<i128>,
     /// The receipt of the object's reply, if the wallet has waited for it. It proves `answer`.
     pub reply_receipt: Option<Vec<u8>>,
     /// Whether this call has signed nothing, because an earlier one had settled the request.
@@ -130,6 +134,8 @@ impl Payment {
             amount: payment.amount.0,
             memo: payment.memo.to_vec(),
             seq: payment.seq.0,
+            network: payment.network.0,
+            adjustment: None,
             epoch: epoch.0,
             receipt,
             answer: None,
@@ -145,6 +151,7 @@ impl Payment {
     /// `answer` or `refusal` is set. The caller must have verified `receipt`.
     pub(crate) fn of_credit(
         prefix: Prefix,
+        network: smt_types::NetworkId,
         credit: &Credit,
         epoch: Epoch,
         receipt: Vec<u8>,
@@ -155,7 +162,9 @@ impl Payment {
             state: State::Paid,
             payer: Address::new(prefix, credit.payer),
             payee: Address::new(prefix, credit.payee),
-            amount: credit.amount.0,
+            amount: credit.adjustment().map_or(credit.amount.0, |_| 0),
+            adjustment: credit.adjustment(),
+            network: network.0,
             memo: if let Content::Memo(memo) = &credit.content {
                 memo.to_vec()
             } else {

@@ -125,7 +125,7 @@ impl Connection {
         }
         let reply = self.submit_and_wait(signed, Stage::Final).await.map_err(|mut error| {
             error.details.extend(next_seq.map(|seq| ("next_seq".into(), seq.to_string())));
-            if error.is(&["insufficient_funds", "pruned", "seq_used", "too_old", "void"]) {
+            if error.is(&["ended", "insufficient_funds", "pruned", "seq_used", "too_old", "void"]) {
                 Setback::Claim(Error { retryable: false, ..error })
             } else {
                 Setback::Retry(error)

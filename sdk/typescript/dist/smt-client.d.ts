@@ -437,6 +437,10 @@ interface HistoryEntry {
     refusal?: Refusal;
     /** Whether this entry is not a payment, but the fees that the account collected in an epoch. */
     collected: boolean;
+    /** Whether this entry is not a payment, but a restart's change of the balance. */
+    adjusted: boolean;
+    /** The number of the earlier network, if the entry is from before a restart. */
+    network?: number;
     /** The entry's position in the list. You can pass it to `incoming` as `after`. */
     cursor: string;
 }
@@ -454,9 +458,10 @@ interface IncomingPayment extends FinalPayment {
 interface Change {
     /**
      * `paid` includes cancellations and revocations. `returned` is money that an object has sent
-     * back, or has left when it was destroyed. `collected` is the fees of an epoch.
+     * back, or has left when it was destroyed. `collected` is the fees of an epoch, and `adjusted` is
+     * a restart's settlement of money that did not add up.
      */
-    kind: "received" | "paid" | "returned" | "collected";
+    kind: "received" | "paid" | "returned" | "collected" | "adjusted";
     /** If the account has paid, this is negative and includes the fee. */
     amount: bigint;
     /** The payment, the reply or the fees. */
@@ -676,6 +681,8 @@ declare class Network {
         bytes: Uint8Array;
         hash: Uint8Array;
     };
+    /** The networks that this one continues after restarts, newest first. */
+    readonly ancestors: readonly Ancestor[];
     /**
      * Verifies a receipt (bytes or hex) offline, and returns the payment that it proves. Check the
      * payee, amount and memo yourself. Throws `bad_receipt` if the receipt is invalid.
@@ -687,6 +694,8 @@ declare class Network {
      * ms, and the first adds half a second.
      */
     verifyReceipt(receipt: Uint8Array | string): FinalPayment;
+    /** Returns the fee that a verified payment has cost, which a restart may have changed since. */
+    feeOf(payment: FinalPayment): bigint;
 }
 /**
  * Returns the network that a reply of `smt_getGenesis` describes. The genesis hash is computed from
@@ -1080,6 +1089,8 @@ interface FinalPayment {
     memoText: string;
     /** The payment's number among those of its payer. */
     seq: bigint;
+    /** The number of the network that has made the payment. It changes with each restart. */
+    network: number;
     /** The epoch by which, at the latest, the state of the signers' shard includes the payment. */
     epoch: bigint;
     /** The receipt, in hex. Two receipts of one payment can have different signers. */
@@ -1102,6 +1113,18 @@ interface FinalPayment {
     answer?: Uint8Array;
     /** Set only for an object's reply that refuses a payment and returns the money. */
     refusal?: Refusal;
+    /** Set if a restart has changed the payee's balance without a payment. `amount` is then 0. */
+    adjustment?: bigint;
+}
+/** A network that a later one continues after a restart. */
+interface Ancestor {
+    network: number;
+    /** The genesis hash, in hex. */
+    hash: string;
+    fee: bigint;
+    level: number;
+    /** The digest of each shard's last header. An old record counts only with a path to one. */
+    lastHeaders: Uint8Array[];
 }
 /** Why an object has refused a payment. */
 interface Refusal {
@@ -1375,6 +1398,6 @@ export { type JoinOptions, Presence, type PresenceSession };
 export { type AccountStream, type Change, type HistoryEntry, type IncomingOptions, type IncomingPayment, };
 export { type Currency, type Network, type Prices, verifyGenesis };
 export { type RequestState };
-export { type FinalPayment, type Refusal };
+export { type Ancestor, type FinalPayment, type Refusal };
 export { newId };
 export { type BuyOptions, type Payment, type PayOptions, type Payout, type PayoutResult, type Settlement, type Stage, Wallet, };

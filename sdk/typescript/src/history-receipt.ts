@@ -32,6 +32,10 @@ const RECORDED = 2;
 const CREDIT = 0;
 const SIGNED = 2;
 
+/** Why a receipt with the signatures of an earlier network is refused. */
+export const UNANCHORED =
+  "it is from before a restart. `smt-node receipt verify` exchanges it for a valid one";
+
 export const isHistoryReceipt = (receipt: Uint8Array): boolean =>
   equalBytes(receipt.subarray(0, MARK.length), MARK);
 
@@ -42,7 +46,8 @@ export const isHistoryReceipt = (receipt: Uint8Array): boolean =>
  * `authority` supplies the network's parameters and committees. The header must come from the shard
  * of `account`, or without `account` from the payer's or the payee's shard. With `mustBeSigned`, a
  * credit is rejected, and only a signed payment is accepted. With `refuseClosed`, only the last
- * header of a committee that is known to have closed counts.
+ * header of a committee that is known to have closed counts. A receipt from before a restart must
+ * lead to a last header, which the genesis names.
  */
 export function readHistoryReceipt(
   receipt: Uint8Array,
@@ -50,7 +55,7 @@ export function readHistoryReceipt(
   account?: Uint8Array,
   { mustBeSigned = false, refuseClosed = false } = {},
 ): FinalPayment {
-  const { address_prefix, level } = authority;
+  const { address_prefix } = authority;
   const { header, signatures, handOvers, slot, tag, reader } = splitHistoryReceipt(receipt);
   need(tag === SIGNED || (tag === CREDIT && !mustBeSigned), "it is not of a payment");
   const {
@@ -65,12 +70,34 @@ export function readHistoryReceipt(
   reader.end();
 
   // `home` consists of the network's number (4 bytes), its level (1) and the shard's index (4).
-  const shard = new Reader(header.home.subarray(5)).number(4);
+  const home = new Reader(header.home);
+  const [network, level, shard] = [home.number(4), home.number(1), home.number(4)];
   need(tag !== SIGNED || shardOf(payer, level) === shard, "the payer is in another shard");
   need(
     (account ? [account] : [payer, payee]).some((address) => shardOf(address, level) === shard),
     "it is of another shard",
   );
+  const proven = {
+    id: bytesToHex(id),
+    payer: addressText(payer, address_prefix),
+    payee: addressText(payee, address_prefix),
+    amount,
+    memo,
+    memoText: memoTextOf(memo),
+    seq,
+    network,
+    epoch: slot.epoch,
+    receipt: bytesToHex(receipt),
+    signers: signatures.map(({ replica }) => replica),
+    ...rest,
+  };
+  const old = authority.ancestors.find((ancestor) => ancestor.network === network);
+  if (old) {
+    const isLast = old.lastHeaders.some((last) => equalBytes(last, header.digest));
+    need(isLast && signatures.length + handOvers.length === 0, UNANCHORED);
+    return { ...proven, served: { since: 0n, until: header.epoch } };
+  }
+  need(level === authority.level, "it is of another network");
   const succession = authority.succession(shard);
   // `follow` verifies the hand-overs, and returns the committees from the genesis onwards. The last
   // must be the one that the header names (`owns`). It must also be the one that served in the
@@ -86,21 +113,7 @@ export function readHistoryReceipt(
   else committee.checkHeader(header, signatures);
   // The committee's last epoch, if a hand-over that closes it is known.
   const until = succession.handOvers[chain.length - 1]?.header.epoch;
-
-  return {
-    id: bytesToHex(id),
-    payer: addressText(payer, address_prefix),
-    payee: addressText(payee, address_prefix),
-    amount,
-    memo,
-    memoText: memoTextOf(memo),
-    seq,
-    epoch: slot.epoch,
-    receipt: bytesToHex(receipt),
-    signers: signatures.map(({ replica }) => replica),
-    served: { since: committee.since, ...(until !== undefined && { until }) },
-    ...rest,
-  };
+  return { ...proven, served: { since: committee.since, ...(until !== undefined && { until }) } };
 }
 
 /**
@@ -136,10 +149,10 @@ function readCredit(reader: Reader, valueOf: LeafLookup): Recorded {
     reader.take(32),
     reader.u64(),
   ];
-  const content = readContent(reader);
+  const content = readContent(reader, amount);
   const value = valueOf(digest("smt 2026-12-30 history record", reader.since(start)));
   need(value?.length === 1 && value[0] === RECORDED, "the history does not have its record");
-  return { id, payer, payee, amount, seq, ...content };
+  return { id, payer, payee, amount: content.adjustment ? 0n : amount, seq, ...content };
 }
 
 /**
@@ -158,11 +171,15 @@ function readSigned(reader: Reader, valueOf: LeafLookup): Recorded {
   return { id, payer, payee, amount, seq, memo, ...(requestId && { requestId }) };
 }
 
-/** Parses what a credit carries besides money: a memo, or an object's answer or refusal. */
-function readContent(reader: Reader): Partial<Pick<FinalPayment, "memo" | "answer" | "refusal">> {
+/** Parses a credit's content: a memo, an object's reply, or an adjustment's sign. */
+function readContent(
+  reader: Reader,
+  amount: bigint,
+): Partial<Pick<FinalPayment, "memo" | "answer" | "refusal" | "adjustment">> {
   const tag = reader.number(1);
   if (tag === 0) return { memo: reader.sized(CALL_BYTES_MAX) };
   if (tag === 1) return { answer: reader.sized(SENT_BYTES_MAX) };
+  if (tag === 4) return { adjustment: reader.number(1) ? -amount : amount };
   need(tag === 2, "its credit is malformed");
   return {
     refusal: {

@@ -49,6 +49,10 @@ export interface HistoryEntry {
   refusal?: Refusal;
   /** Whether this entry is not a payment, but the fees that the account collected in an epoch. */
   collected: boolean;
+  /** Whether this entry is not a payment, but a restart's change of the balance. */
+  adjusted: boolean;
+  /** The number of the earlier network, if the entry is from before a restart. */
+  network?: number;
   /** The entry's position in the list. You can pass it to `incoming` as `after`. */
   cursor: string;
 }
@@ -68,9 +72,10 @@ export interface IncomingPayment extends FinalPayment {
 export interface Change {
   /**
    * `paid` includes cancellations and revocations. `returned` is money that an object has sent
-   * back, or has left when it was destroyed. `collected` is the fees of an epoch.
+   * back, or has left when it was destroyed. `collected` is the fees of an epoch, and `adjusted` is
+   * a restart's settlement of money that did not add up.
    */
-  kind: "received" | "paid" | "returned" | "collected";
+  kind: "received" | "paid" | "returned" | "collected" | "adjusted";
   /** If the account has paid, this is negative and includes the fee. */
   amount: bigint;
   /** The payment, the reply or the fees. */
@@ -243,8 +248,10 @@ async function* follow<T>(
   let uncertified = 0;
 
   /** Returns the kind of change that an entry claims to be. */
-  const kindOf = ({ direction, counterparty, returned }: HistoryEntry) =>
-    direction === "out" ? "paid" : kindOfArrival(address, counterparty, returned);
+  function kindOf({ adjusted, direction, counterparty, returned }: HistoryEntry): Change["kind"] {
+    if (adjusted) return "adjusted";
+    return direction === "out" ? "paid" : kindOfArrival(address, counterparty, returned);
+  }
 
   /** Fetches and verifies a credit's receipt. Returns undefined while no certified cut has it. */
   async function credit({ id, cursor }: HistoryEntry, deadline: Deadline) {
@@ -261,12 +268,13 @@ async function* follow<T>(
   /** Verifies an entry, of which only the cursor and the time are used. See `credit`. */
   async function prove(entry: HistoryEntry, deadline: Deadline): Promise<Change | undefined> {
     const [{ id, time, cursor }, kind] = [entry, kindOf(entry)];
-    const payer = kind === "paid" ? address : entry.counterparty;
+    const payer = kind === "paid" || kind === "adjusted" ? address : entry.counterparty;
     const from = addressBytes(payer);
     const isSignedHere =
       shardOf(from, network.level) === shardOf(own, network.level) &&
       !isObject(from) &&
-      kind !== "collected";
+      kind !== "collected" &&
+      entry.network === undefined;
     const payment = isSignedHere
       ? readReceipt(
           bytesOf((await connection.call("smt_getReceipt", { id }, deadline)).receipt),
@@ -279,12 +287,13 @@ async function* follow<T>(
       payment.payee === address &&
       payment.amount > 0n &&
       kind === kindOfArrival(address, payer, isReply);
+    const isMatch = payment.adjustment ? kind === "adjusted" : kind === "paid" || hasArrived;
     need(
-      payment.id === id && payment.payer === payer && (kind === "paid" || hasArrived),
+      payment.id === id && payment.payer === payer && isMatch,
       "the receipt does not match its entry",
     );
-    const fee = isReply ? 0n : network.fee;
-    const amount = kind === "paid" ? -payment.amount - fee : payment.amount;
+    const fee = isReply ? 0n : network.feeOf(payment);
+    const amount = payment.adjustment ?? (kind === "paid" ? -payment.amount - fee : payment.amount);
     return { kind, amount, payment, time, cursor };
   }
 
@@ -405,6 +414,8 @@ function readEntries({ entries }: { entries: any[] }, address: Address): History
       returned,
       ...refused,
       collected,
+      adjusted: entry.adjusted === true,
+      ...(Number.isInteger(entry.network) && { network: entry.network }),
       cursor,
     };
   });

@@ -39,7 +39,7 @@ export {
 } from "./history.js";
 export { type Currency, type Network, type Prices, verifyGenesis } from "./network.js";
 export { type RequestState } from "./payment.js";
-export { type FinalPayment, type Refusal } from "./receipt.js";
+export { type Ancestor, type FinalPayment, type Refusal } from "./receipt.js";
 export { newId } from "./request.js";
 export {
   type BuyOptions,

@@ -17,7 +17,7 @@ import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
 import { digest, little, PREFIXES } from "./key.js";
 import { bindMethods } from "./reactive.js";
 import { bytesOf, contentOf, need, Reader, verifying } from "./reader.js";
-import { type FinalPayment, readReceipt } from "./receipt.js";
+import { type Ancestor, type FinalPayment, readReceipt } from "./receipt.js";
 
 /** What payments and storage cost, in base units (the smallest unit of money). */
 export interface Prices {
@@ -43,6 +43,15 @@ function readCurrency(reader: Reader): Currency {
   ];
   need(/^[A-Za-z]+$/.test(name) && decimals <= 18, "its currency is invalid");
   return { name, decimals };
+}
+
+/** Parses an earlier network in the genesis of a restart. */
+function readAncestor(reader: Reader): Ancestor {
+  const [network, hash] = [reader.number(4), bytesToHex(reader.take(32))];
+  const [fee, level] = [reader.u64(), reader.number(1)];
+  // Each last header is an epoch, a digest and a time.
+  const lastHeaders = reader.list(3 ** LEVEL_MAX, () => reader.take(48).subarray(8, 40));
+  return { network, hash, fee, level, lastHeaders };
 }
 
 /** Network numbers from this value up are reserved for development networks. */
@@ -92,6 +101,8 @@ export class Network {
    * Development networks have built-in keys instead.
    */
   readonly verifyingKey?: { bytes: Uint8Array; hash: Uint8Array };
+  /** The networks that this one continues after restarts, newest first. */
+  readonly ancestors: readonly Ancestor[] = [];
   /** For each shard, the public keys of each replica in its first committee. */
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
@@ -163,16 +174,12 @@ export class Network {
     const fourth = third === 3 ? nextTag() : third;
     need(fourth === undefined || fourth === 4, "it has more than it should");
     if (fourth === 4) {
-      // Skip the number and the genesis hash of each network from which this one has restarted.
-      reader.list(ANCESTORS_MAX, () => reader.take(4 + 32));
+      this.ancestors = reader.list(ANCESTORS_MAX, () => readAncestor(reader));
       // Each shard's start state has the root of its accounts, the sum of their balances, the root
       // of its objects, and its log's position. Only the sum is needed, for the total supply.
       for (const start of reader.list(shards, () => new Reader(reader.take(80).subarray(32))))
         balances.push(start.u64());
-      // Skip the old shards' last headers, the hash of the restart's report, and the section about
-      // the pool.
-      reader.list(shards, () => reader.take(41));
-      reader.take(32);
+      // Skip the section about the pool.
       reader.take(45 * reader.number(1));
     }
     reader.end();
@@ -205,6 +212,11 @@ export class Network {
       const bytes = isBytes(receipt) ? receipt : bytesOf(receipt);
       return isHistoryReceipt(bytes) ? readHistoryReceipt(bytes, this) : readReceipt(bytes, this);
     });
+  }
+
+  /** Returns the fee that a verified payment has cost, which a restart may have changed since. */
+  feeOf(payment: FinalPayment): bigint {
+    return (this.ancestors.find(({ network }) => network === payment.network) ?? this).fee;
   }
 
   /** Returns the address of the registry of the shard with this index. @internal */

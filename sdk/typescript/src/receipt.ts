@@ -14,7 +14,12 @@ import {
   type Succession,
 } from "./committee.js";
 import type { Address } from "./form.js";
-import { isHistoryReceipt, readHistoryReceipt, splitHistoryReceipt } from "./history-receipt.js";
+import {
+  isHistoryReceipt,
+  readHistoryReceipt,
+  splitHistoryReceipt,
+  UNANCHORED,
+} from "./history-receipt.js";
 import { addressText, digest } from "./key.js";
 import { memoized } from "./memo.js";
 import { accountOf, memoTextOf, readPayment, type SignedPayment } from "./payment.js";
@@ -37,6 +42,8 @@ export interface FinalPayment {
   memoText: string;
   /** The payment's number among those of its payer. */
   seq: bigint;
+  /** The number of the network that has made the payment. It changes with each restart. */
+  network: number;
   /** The epoch by which, at the latest, the state of the signers' shard includes the payment. */
   epoch: bigint;
   /** The receipt, in hex. Two receipts of one payment can have different signers. */
@@ -56,6 +63,19 @@ export interface FinalPayment {
   answer?: Uint8Array;
   /** Set only for an object's reply that refuses a payment and returns the money. */
   refusal?: Refusal;
+  /** Set if a restart has changed the payee's balance without a payment. `amount` is then 0. */
+  adjustment?: bigint;
+}
+
+/** A network that a later one continues after a restart. */
+export interface Ancestor {
+  network: number;
+  /** The genesis hash, in hex. */
+  hash: string;
+  fee: bigint;
+  level: number;
+  /** The digest of each shard's last header. An old record counts only with a path to one. */
+  lastHeaders: Uint8Array[];
 }
 
 /** Why an object has refused a payment. */
@@ -70,6 +90,7 @@ export interface Authority {
   network: number;
   address_prefix: string;
   level: number;
+  ancestors: readonly Ancestor[];
   /** Returns the known committees of a shard. */
   succession(shard: number): Succession;
 }
@@ -104,7 +125,9 @@ export function readReceipt(
     return readHistoryReceipt(receipt, authority, undefined, { mustBeSigned: true });
   const { network, address_prefix, level } = authority;
   const reader = new Reader(contentOf(receipt, "rcpt"));
-  need(reader.number(4) === network && reader.number(1) === level, "it is of another network");
+  const number = reader.number(4);
+  need(!authority.ancestors.some((old) => old.network === number), UNANCHORED);
+  need(number === network && reader.number(1) === level, "it is of another network");
   const [shard, committeeDigest, gateway] = [reader.number(4), reader.take(32), reader.number(1)];
   // Skip the batch's number.
   reader.take(8);
@@ -185,6 +208,7 @@ export function readReceipt(
     memo,
     memoText: memoTextOf(memo),
     seq,
+    network,
     epoch,
     receipt: bytesToHex(receipt),
     signers: parts.map(({ replica }) => replica),

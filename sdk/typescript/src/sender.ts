@@ -142,6 +142,9 @@ export class Sender {
       this.#acceptAll(due, replies);
       // The endpoint may remember an id's time although too few other replicas do.
       due.filter((_, at) => isKind(replies[at], "too_old")).forEach(noteTooOld);
+      for (const [at, request] of due.entries())
+        if (isKind(replies[at], "ended"))
+          request.outcome = new SmtError("ended", replies[at].message);
       if (openOf(due).length === 0) return;
       if (hasSignedAnew && ++vainRounds % VAIN_ROUNDS_MAX === 0)
         throw badReply("it has caused too many signatures in vain");

@@ -147,6 +147,7 @@ test("the receipt of the worked example holds, and none with a flipped bit does"
     id: example("id"),
     requestId: "01a2ce8b-d400-7123-8456-789abcdef012",
     ...terms,
+    network: 7,
     epoch: 5n,
     receipt,
     signers: [0, 2],

@@ -80,10 +80,5 @@ pub fn terms(genesis: &Genesis, hash: &Digest) -> Terms {
     };
     // A pool that was carried over from an earlier network keeps that network's hash and price.
     let origin = genesis.pool_origin(*hash);
-    Terms {
-        network: origin.network.genesis_hash.0,
-        key,
-        proving_key,
-        unit_price: origin.unit_price.0,
-    }
+    Terms { network: origin.genesis_hash.0, key, proving_key, unit_price: origin.unit_price.0 }
 }

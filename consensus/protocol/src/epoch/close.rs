@@ -1,4 +1,5 @@
-//! Reconfigures a running shard: new keys for a seat, new rules or new budgets (protocol.md 10).
+//! Reconfigures a running shard: new keys for a seat, new rules, new budgets, or its end
+//! (protocol.md 10).
 //!
 //! 1. Node operators *approve* a reconfiguration, and their replicas list it in their reports.
 //! 2. A cut with a quorum (q) of such reports *announces* the reconfiguration.
@@ -6,7 +7,7 @@
 //!
 //! New keys make a new committee. The cut of step 3 is then the old committee's last, and is called
 //! its *closing* cut. That cut's certified header and the new keys form the *hand-over*, which
-//! proves the change to other shards.
+//! proves the change to other shards. A shard *ends* with such a cut too, but no committee follows.
 //!
 //! All replicas must switch to new rules at the same log entry, but they normally run entries ahead
 //! of the cuts. So every report for the cut of step 3 suspects the sequencer (`Report::doubt`).
@@ -22,6 +23,7 @@ use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::stored;
 use smt_types::clock::MAX_DRIFT_US;
+use smt_types::crypto::Field;
 use smt_types::cut::{PhaseCertificate, ViewChange};
 use smt_types::header::CertifiedHeader;
 use smt_types::hierarchy::round_us;
@@ -50,6 +52,7 @@ impl EpochState {
             Reconfiguration::Rules(rules) => *rules > self.header.rules,
             // New budgets must have the number after that of the current ones, and valid rates.
             Reconfiguration::Budgets(budgets) => budgets.follow(&cx.ledger.budgets()),
+            Reconfiguration::End(_) => true,
         }
     }
 
@@ -88,6 +91,16 @@ impl EpochState {
     /// takes over.
     pub(super) fn replaced(&self) -> Option<ReplicaIndex> {
         self.announced.as_ref()?.seat()
+    }
+
+    /// Returns whether this epoch's cut is the committee's last.
+    pub(super) fn closes(&self) -> bool {
+        self.announced.as_ref().is_some_and(Reconfiguration::closes)
+    }
+
+    /// Returns whether the shard has ended, and this replica has its last header certified.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.header.is_end() && !self.open_headers.contains_key(&self.decided)
     }
 
     /// Returns the *left-out* seat, whose signatures do not count in this epoch. Only a triad has
@@ -169,7 +182,7 @@ impl EpochState {
         // nothing new for payments or the log.
         cx.right.is_left_out = self.left_out(cx.id) == Some(me);
         cx.right.is_closing =
-            self.is_closed(cx.id) || (self.replaced().is_some() && self.reports.contains_key(&me));
+            self.is_closed(cx.id) || (self.closes() && self.reports.contains_key(&me));
         if let Some(rules) = self.unknown_rules() {
             let (release, newest) = (env!("CARGO_PKG_VERSION"), Rules::NEWEST);
             cx.step_back(format!(
@@ -183,6 +196,14 @@ impl EpochState {
     pub(super) fn successor(&self, id: &Identity, closing: Epoch) -> Option<Committee> {
         let Some(Reconfiguration::Seat(change)) = &self.announced else { return None };
         id.succession.after(change, closing.next()?).ok()
+    }
+
+    /// Returns the field `next` of the header of `epoch`, whose cut is being executed.
+    pub(super) fn next_signer(&self, id: &Identity, epoch: Epoch) -> Field {
+        match self.announced {
+            Some(Reconfiguration::End(_)) => Field::ZERO,
+            _ => self.successor(id, epoch).map_or(self.header.next, |next| next.element()),
+        }
     }
 
     /// Returns when the round of the global cut ends in which the newest header is stamped, in

@@ -22,6 +22,7 @@ use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Column, Joined, JoinedPayment, Known};
 use crate::table::PREFETCH_MAX;
 use crate::{invariant, stored};
+use smt_types::credit::Credit;
 use smt_types::cut::{Decision, Phase};
 use smt_types::hash::{self, Domain};
 use smt_types::message::Message;
@@ -156,13 +157,13 @@ impl Parts {
                     payments,
                     credits,
                     paid,
-                    fees,
+                    fees.map(|(to, sum)| Credit::of_fees(value.network, to, value.epoch, sum)),
                 ));
                 // Apply the change of rules or budgets that the previous cut has announced.
                 match epoch.announced {
                     Some(Reconfiguration::Rules(rules)) => cx.ledger.change_rules(rules),
                     Some(Reconfiguration::Budgets(budgets)) => cx.ledger.change_budgets(budgets),
-                    Some(Reconfiguration::Seat(_)) | None => {}
+                    Some(Reconfiguration::Seat(_) | Reconfiguration::End(_)) | None => {}
                 }
                 self.execute(cx);
             }
@@ -205,12 +206,12 @@ impl Parts {
         if planted(Bug::CloseAtOnce) {
             epoch.announced.clone_from(&value.announced);
         }
-        // This is the next committee if the cut is a closing cut, and `None` for any other cut.
-        let next = epoch.successor(cx.id, value.epoch);
+        let next = epoch.next_signer(cx.id, value.epoch);
         // A header normally lists only the channels that its cut has changed. A closing header
         // lists them all, because once a committee has closed, other shards accept only its last
         // header as proof of credits.
-        let changes = if next.is_some() { cx.ledger.channels() } else { snapshot.changes };
+        let changes =
+            if next == epoch.header.next { snapshot.changes } else { cx.ledger.channels() };
         let header = SnapshotHeader {
             epoch: value.epoch,
             predecessor: epoch.header.digest(),
@@ -221,7 +222,7 @@ impl Parts {
             lamport: value.lamport,
             dense: value.dense,
             committee: epoch.header.next,
-            next: next.map_or(epoch.header.next, |next| next.element()),
+            next,
             rules: cx.ledger.rules(),
             levels: snapshot.levels.clone(),
             links: changes.digest(),

@@ -132,7 +132,7 @@ impl Parts {
         // Contested slots may take half of the report's remaining space. A committee's last cut
         // decides no contested slots, so list none while a seat is being replaced.
         let room = Report::bytes_max(committee.quorum()).saturating_sub(report.to_bytes().len());
-        let slots = if epoch.replaced().is_some() { 0 } else { room / 2 / CONTESTED_BYTES };
+        let slots = if epoch.closes() { 0 } else { room / 2 / CONTESTED_BYTES };
         if let Some(first) = first {
             (report.contested, report.runs) = (first.contested.clone(), first.runs.clone());
         } else {

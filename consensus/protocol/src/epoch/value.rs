@@ -140,7 +140,7 @@ impl EpochState {
         let mut union = union(reports.iter().copied())?;
         let taken = name_once(certify, &mut union.bits);
         // A committee's last cut voids nothing.
-        let voids = if self.replaced().is_some() { Vec::new() } else { voids(cx, reports, &taken) };
+        let voids = if self.closes() { Vec::new() } else { voids(cx, reports, &taken) };
         Some(CutValue {
             network: cx.id.network.id,
             shard: cx.me().shard,

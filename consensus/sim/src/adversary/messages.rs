@@ -164,8 +164,11 @@ enums! {
         SpentId
     }
     Item { Operation(signed), Deliver { epoch }, Due { object, call } }
-    Content { Memo(memo), Answer(answer), Refusal(kind, text), Declared(gas, memo) }
-    Reconfiguration { Seat(change), Rules(rules), Budgets(budgets) }
+    Content {
+        Memo(memo), Answer(answer), Refusal(kind, text), Declared(gas, memo),
+        Adjustment { is_debit }
+    }
+    Reconfiguration { Seat(change), Rules(rules), Budgets(budgets), End(plan) }
     Phase { Prepare, Commit }
     Payer { Object, Caller }
 }

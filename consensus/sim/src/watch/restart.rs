@@ -12,7 +12,9 @@ use smt_consensus::ports::Executed;
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::registry_of;
 use smt_restart::{LastCut, Report};
-use smt_types::{Address, Canonical as _, Digest, LogPoint, Payment, PaymentId, ShardAddress};
+use smt_types::{
+    Address, Canonical as _, LogPoint, Payment, PaymentId, ShardAddress, SignedPayment,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -26,18 +28,17 @@ type Accounts = BTreeMap<Address, (i128, u64)>;
 type Base = (ShardLedger, LogPoint);
 
 impl Watch {
-    /// The payments that a last cut has made, in its order.
-    fn made(&self, report: &Report) -> Result<Vec<Payment>, Broken> {
-        let signed = |id: &String| {
-            self.payments.get(&PaymentId(Digest(hex(id)))).map(|signed| signed.payment.clone())
+    /// The payments that a last cut has made.
+    fn made(&self, cut: &LastCut) -> Result<Vec<Payment>, Broken> {
+        let known = |made: &SignedPayment| {
+            hold!(
+                NAME,
+                self.payments.contains_key(&made.payment.id()),
+                "nobody has signed {made:?}"
+            );
+            Ok(made.payment.clone())
         };
-        report
-            .payments
-            .iter()
-            .map(|made| {
-                signed(&made.id).ok_or_else(|| (NAME, format!("nobody has signed {made:?}")))
-            })
-            .collect()
+        cut.bodies().flat_map(|body| &body.payments).map(known).collect()
     }
 
     /// Whether a payment is in a cut that the restart has kept.
@@ -57,9 +58,10 @@ impl Watch {
 
     /// Every final payment counts, unless the report has a doubt about some shard. Another shard
     /// may have lost the money that funded it.
-    pub(crate) fn keeps_finals(&self, report: &Report) -> Check {
-        let made: BTreeSet<PaymentId> = self.made(report)?.iter().map(Payment::id).collect();
-        hold!(NAME, made.len() == report.payments.len(), "the last cut makes a payment twice");
+    pub(crate) fn keeps_finals(&self, cut: &LastCut) -> Check {
+        let (report, listed) = (&cut.report, self.made(cut)?);
+        let made: BTreeSet<PaymentId> = listed.iter().map(Payment::id).collect();
+        hold!(NAME, made.len() == listed.len(), "the last cut makes a payment twice");
         let has_doubt = report.shards.iter().any(|end| end.doubt.is_some());
         for (id, signed) in &self.payments {
             let is_kept = self.is_kept(&signed.payment, report);
@@ -80,9 +82,10 @@ impl Watch {
     }
 
     /// The accounts of a network without objects, from its genesis, the payments that count and the
-    /// adjustments. It leaves the seqs at 0. Returns `None` if the adversary has paid an object all the same,
-    /// because the money may have come back.
-    pub(crate) fn replayed(&self, report: &Report) -> Result<Option<Accounts>, Broken> {
+    /// adjustments. It leaves the seqs at 0. Returns `None` if the adversary has paid an object all
+    /// the same, because the money may have come back.
+    pub(crate) fn replayed(&self, cut: &LastCut) -> Result<Option<Accounts>, Broken> {
+        let report = &cut.report;
         if self.kept(report).any(|payment| payment.payee.is_object()) {
             return Ok(None);
         }
@@ -92,7 +95,7 @@ impl Watch {
             .iter()
             .map(|(address, amount)| (*address, (amount.0.into(), 0)))
             .collect();
-        for payment in self.kept(report).chain(&self.made(report)?) {
+        for payment in self.kept(report).chain(&self.made(cut)?) {
             let (payer, amount) = (payment.payer.address(), i128::from(payment.amount.0));
             let fees = genesis
                 .fee_account(payer.shard(genesis.level))
@@ -162,7 +165,7 @@ impl Watch {
             }
             gas_fees.push((shard, gas_fee as i128));
         }
-        let made = self.made(&cut.report)?;
+        let made = self.made(cut)?;
         self.model.last_cut(&made.iter().collect::<Vec<_>>(), &gas_fees)?;
         self.model.objects.are_kept(&cut.waiting)?;
         Ok(self
@@ -181,7 +184,7 @@ impl Watch {
         is_exact: bool,
     ) -> Result<Watch, Broken> {
         let (mut next, report) = (Watch::new(shape.clone()), &cut.report);
-        next.ids = self.ids_after_restart(self.kept(report), &self.made(report)?)?;
+        next.ids = self.ids_after_restart(self.kept(report), &self.made(cut)?)?;
         next.payments = self.payments.clone();
         next.model.fees = self.model.fees.clone();
         next.model.objects.inherit(&cut.waiting, is_exact.then_some(&self.model.objects));
@@ -223,6 +226,22 @@ impl Watch {
     }
 }
 
-fn hex(text: &str) -> [u8; 32] {
-    std::array::from_fn(|index| u8::from_str_radix(&text[2 * index..2 * index + 2], 16).unwrap())
+/// The last epochs explain the start states. They adjust a key only by what the operators have
+/// decided, and an object only if a split moves a registry's money or a refund is taken back.
+pub(crate) fn explains(cut: &LastCut, next: &Shape, is_exact: bool) -> Check {
+    let (_, start) = cut.continue_in(next.genesis.clone()).map_err(|it| (NAME, it.to_string()))?;
+    let is_split = next.level > cut.old_genesis().level;
+    for credit in start.last_epochs.iter().flat_map(|last| &last.body.credits) {
+        let Some(change) = credit.adjustment() else { continue };
+        let decided = cut.report.adjustments.get(&credit.payee.to_bech32(cut.old_genesis().hrp()));
+        let is_explained = match credit.payee.is_object() {
+            true => {
+                !is_exact
+                    || (is_split && credit.payee == registry_of(credit.payee.shard(next.level)))
+            }
+            false => decided == Some(&change.to_string()),
+        };
+        hold!(NAME, is_explained, "no posting explains {credit:?}");
+    }
+    Ok(())
 }

@@ -137,7 +137,7 @@ impl Watch {
             value.epoch,
             value.shard
         );
-        if let Some(Reconfiguration::Seat(_)) = value.announced {
+        if let Some(Reconfiguration::Seat(_) | Reconfiguration::End(_)) = value.announced {
             self.seats.ends.entry(committee).or_insert(Epoch(value.epoch.0 + 1));
         }
         if let Some(Reconfiguration::Budgets(budgets)) = value.announced {
@@ -163,12 +163,13 @@ impl Watch {
         }
         self.seats.resized += u64::from(matches!(announced, Some(Reconfiguration::Budgets(_))));
         let (closes, rules) = match announced {
-            Some(Reconfiguration::Seat(_)) => (true, before.rules),
+            Some(Reconfiguration::Seat(_) | Reconfiguration::End(_)) => (true, before.rules),
             Some(Reconfiguration::Rules(rules)) => (false, rules),
             Some(Reconfiguration::Budgets(_)) | None => (false, before.rules),
         };
         let follows = header.committee == before.next
             && header.is_closing() == closes
+            && header.is_end() == matches!(announced, Some(Reconfiguration::End(_)))
             && header.rules == rules;
         hold!(
             NAMES,

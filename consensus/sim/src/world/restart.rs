@@ -12,8 +12,9 @@ use crate::random::Random;
 use crate::shape::Shape;
 use crate::store::Store;
 use crate::watch::Broken;
-use crate::watch::restart::NAME;
+use crate::watch::restart::{NAME, explains};
 use smt_ledger::ShardLedger;
+use smt_ledger::history::Body;
 use smt_ledger::objects::registry_of;
 use smt_restart::{
     Choices, Export, Inputs, LastCut, POSITION_GAP, RECENT_CREDIT_BYTES, RestartError,
@@ -98,7 +99,7 @@ impl World {
             "the supply becomes {:?}",
             shape.network.supply
         );
-        self.watch.keeps_finals(report)?;
+        self.watch.keeps_finals(&cut)?;
         if report.shards.iter().all(|end| end.doubt.is_none()) {
             self.keeps_answers(&shape)?;
         }
@@ -108,6 +109,7 @@ impl World {
         };
         let is_exact = !plan.loses_stores
             && self.shape.shards.iter().copied().zip(&report.shards).all(is_newest);
+        explains(&cut, &shape, is_exact)?;
         let bases = self.bases(&exports, &cut);
         if !is_exact {
             self.watch.close_books(&cut, bases.clone())?;
@@ -123,7 +125,7 @@ impl World {
         } else if self.callers.is_empty()
             && report.discrepancies.iter().all(|it| it.text.contains(" has received "))
         {
-            self.watch.replayed(report)?
+            self.watch.replayed(&cut)?
         } else {
             None
         };
@@ -143,8 +145,8 @@ impl World {
         self.count(if is_exact { "restart" } else { "restart without some stores" });
         let kinds = [
             ("restart that splits shards", plan.grows),
-            ("restart that makes payments", !report.payments.is_empty()),
-            ("restart that runs operations", !report.operations.is_empty()),
+            ("restart that makes payments", cut.bodies().any(|body| !body.payments.is_empty())),
+            ("restart that runs operations", cut.bodies().flat_map(Body::outcomes).count() > 0),
             ("restart with waiting messages", !cut.waiting.is_empty()),
             ("restart with discrepancies", has_surplus),
             ("restart that undoes a cut", undoes_cut),
@@ -199,8 +201,8 @@ impl World {
         let base = |header: &String| {
             let mut states = newest.clone().chain(&earlier);
             let state = states.find(|it| it.header().digest().to_hex() == *header).unwrap();
-            let (shard, log) = (state.header().shard, state.opening.parts.log);
-            let (genesis, contents) = (&self.shape.genesis, state.contents.clone());
+            let (shard, log) = (state.header().shard, state.state.opening.parts.log);
+            let (genesis, contents) = (&self.shape.genesis, state.state.contents.clone());
             (ShardLedger::from_contents(genesis, shard, contents, log.position).unwrap(), log)
         };
         cut.report.shards.iter().map(|end| base(&end.header)).collect()

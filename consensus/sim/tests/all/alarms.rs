@@ -314,6 +314,6 @@ fn a_restart_takes_nothing_from_the_payer_that_a_forged_credit_names() {
         assert!(matches!(adjust(&[(payer, -401), (thief, 1)]), Err(RestartError::Adjustments(_))));
         assert!(matches!(adjust(&[(thief, -399)]), Err(RestartError::Unsettled { .. })));
         let cut = adjust(&[(thief, -400)]).unwrap();
-        assert_eq!([payer, thief].map(|it| account(shape, &cut, it)), [(START, 0); 2]);
+        assert_eq!([payer, thief].map(|it| account(shape, &cut, it)), [(START, 0), (START, 1)]);
     }
 }

@@ -326,12 +326,16 @@ fn a_last_cut_makes_one_payment_for_an_id() {
         }
 
         let choices = Choices { adjustments, ..newest(&lab.shape, &exports) };
-        let (lab, LastCut { report, .. }) = restart_with(&lab, &exports, &choices);
-        let made = report.payments.iter().map(|made| (made.seq, made.request_id.clone()));
-        assert!(made.eq((!is_credit).then(|| (1, Some(order.request.to_string())))));
-        assert_eq!(Vec::from_iter(report.left_out.iter().map(|it| it.reason)), [Reason::IdUsed]);
+        let (lab, cut) = restart_with(&lab, &exports, &choices);
+        let made = cut.bodies().flat_map(|body| &body.payments).map(|signed| &signed.payment);
+        let made = made.map(|made| (made.seq, made.request));
+        assert!(made.eq((!is_credit).then_some((Seq(1), order.request))));
+        assert_eq!(
+            Vec::from_iter(cut.report.left_out.iter().map(|it| it.reason)),
+            [Reason::IdUsed]
+        );
         assert_eq!([lab.balance(0, &payer), lab.balance(4, &order.payee)], [START - 5, START + 5]);
-        assert_eq!(lab.replica(0).ledger().cut_seq(&payer), Seq(if is_credit { 0 } else { 2 }));
+        assert_eq!(lab.replica(0).ledger().cut_seq(&payer), Seq(if is_credit { 1 } else { 2 }));
         assert_eq!(votes_for(&lab, &order), [0; 3]);
     }
 }

@@ -12,15 +12,16 @@ use smt_sim::keys;
 use smt_sim::keys::StandInChecker;
 use smt_sim::lab::{Lab, Node, pay};
 use smt_sim::random::Random;
-use smt_sim::shape::{START, Shape};
+use smt_sim::shape::{SHRUNK, START, Shape, shape_along};
 use smt_sim::wallets::attempt;
 use smt_sim::world::World;
-use smt_types::credit::{Channel, Parcel};
+use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::header::LinkChange;
 use smt_types::message::Message;
 use smt_types::payment::Intent;
 use smt_types::{
-    Address, Amount, Bounded, Digest, Epoch, HandOver, Payment, RequestId, SignedPayment,
+    Address, Amount, Bounded, Digest, Epoch, HandOver, Limits, Payment, Reconfiguration, RequestId,
+    SignedPayment,
 };
 use std::sync::Arc;
 
@@ -125,10 +126,10 @@ fn the_result_depends_neither_on_the_order_of_the_exports_nor_on_copies() {
 fn a_forged_export_is_refused_by_its_name() {
     let (shape, exports) = stopped(3);
     let forgeries: [fn(&mut Export); 4] = [
-        |export| export.contents.accounts[0].1.balance = Amount(1 << 40),
-        |export| export.contents.rows.push((vec![0xff; 40], vec![1])),
-        |export| export.opening.parts.log.position += 1,
-        |export| export.decision = None,
+        |export| export.state.contents.accounts[0].1.balance = Amount(1 << 40),
+        |export| export.state.contents.rows.push((vec![0xff; 40], vec![1])),
+        |export| export.state.opening.parts.log.position += 1,
+        |export| export.state.decision = None,
     ];
     for forge in forgeries {
         let mut forged = exports.clone();
@@ -161,7 +162,8 @@ fn a_missing_shard_and_headers_without_signatures_are_refused() {
 
     let mut unsigned = exports;
     for (_, export) in &mut unsigned {
-        (export.opening.certified.signatures, export.neighbours) = (Bounded::default(), Vec::new());
+        (export.state.opening.certified.signatures, export.neighbours) =
+            (Bounded::default(), Vec::new());
         export.fallback = None;
     }
     let error = execute(&shape, &unsigned, &newest(&shape, &unsigned)).unwrap_err();
@@ -177,14 +179,14 @@ fn a_state_that_only_its_exporter_has_signed_is_never_offered() {
     let mut exports = exports(&lab);
     exports.drain(1..3);
     let (shape, forged) = (&lab.shape, &mut exports[1].1);
-    forged.contents.accounts[0].1.balance.0 -= 400;
-    forged.contents.accounts[1].1.balance.0 += 400;
-    let (shard, position) = (shape.shards[0], forged.opening.parts.log.position);
+    forged.state.contents.accounts[0].1.balance.0 -= 400;
+    forged.state.contents.accounts[1].1.balance.0 += 400;
+    let (shard, position) = (shape.shards[0], forged.state.opening.parts.log.position);
     let ledger =
-        ShardLedger::from_contents(&shape.genesis, shard, forged.contents.clone(), position);
-    forged.opening.parts.accounts = ledger.unwrap().start_state().accounts;
-    let certified = &mut forged.opening.certified;
-    certified.header.state = forged.opening.parts.digest();
+        ShardLedger::from_contents(&shape.genesis, shard, forged.state.contents.clone(), position);
+    forged.state.opening.parts.accounts = ledger.unwrap().start_state().accounts;
+    let certified = &mut forged.state.opening.certified;
+    certified.header.state = forged.state.opening.parts.digest();
     let own = certified.header.sign(forged.node.replica, &keys::StandIn::new(3));
     certified.signatures = Bounded::truncated(vec![own; 2]);
 
@@ -194,7 +196,7 @@ fn a_state_that_only_its_exporter_has_signed_is_never_offered() {
     let choose = |header| Choices { headers: vec![header], ..Choices::default() };
     assert!(matches!(execute(shape, &exports, &choose(forged)), Err(RestartError::Header(_))));
     let cut = execute(shape, &exports, &choose(honest)).unwrap();
-    assert_eq!(account(shape, &cut, exports[0].1.contents.accounts[0].0).0, START);
+    assert_eq!(account(shape, &cut, exports[0].1.state.contents.accounts[0].0).0, START);
 }
 
 /// The survivor has executed cuts with payments, credits and a call, but has only its own
@@ -229,7 +231,8 @@ fn a_lone_survivor_falls_back_to_its_last_certified_state() {
     assert!(rest.starts_with(&format!("{certified},")) && !rest.contains(" is epoch "), "{error}");
     let headers = Vec::from_iter(Digest::from_hex(&offered[offered.len() - 64..]));
     let cut = execute(&lab.shape, &exports, &Choices { headers, ..Choices::default() }).unwrap();
-    assert_eq!((cut.report.payments.len(), cut.report.operations.len()), (2, 1));
+    let body = cut.bodies().next().unwrap();
+    assert_eq!((body.payments.len(), body.outcomes().count()), (2, 1));
     assert_eq!(account(&lab.shape, &cut, payer.address), (START - 12, 2));
     assert_eq!(account(&lab.shape, &cut, payee.address), (START + 16, 0));
 }
@@ -260,7 +263,7 @@ fn a_final_payment_passes_lost_seqs_if_it_is_signed_and_funded() {
         owners.map(|owner| account(&lab.shape, &cut, owner.address)),
         [(START - 5, 8), (START, 0), (START, 0)]
     );
-    assert_eq!(Vec::from_iter(cut.report.skipped.iter().map(|it| (it.first, it.last))), [(0, 6)]);
+    assert!(cut.bodies().flat_map(|body| &body.voids).map(|slot| slot.seq.0).eq(0..7));
     assert_eq!(Vec::from_iter(cut.report.left_out.iter().map(|it| it.reason)), [Reason::Unfunded]);
 }
 
@@ -282,6 +285,7 @@ fn a_final_payment_passes_an_unfunded_one_but_not_one_with_its_id() {
 fn a_cut_proves_its_payments_without_their_votes() {
     let mut lab = Lab::with(0, 4);
     lab.live(1_500_000, |_| true);
+    lab.stop(3);
     let (payment, epoch) =
         (pay(&lab.owner(0, 0), 0, lab.owner(0, 1).address, 5), lab.replica(0).decided());
     lab.submit(0, &payment);
@@ -290,8 +294,9 @@ fn a_cut_proves_its_payments_without_their_votes() {
     }
     let mut exports = exports(&lab);
     exports.iter_mut().flat_map(|it| &mut it.1.batches).for_each(|(_, votes)| votes.clear());
-    let cut = execute(&lab.shape, &exports, &Choices::default()).unwrap();
-    assert!(cut.report.settled.contains(&payment.payment.id().0.to_hex()));
+    let older = Choices { headers: vec![exports[3].1.header().digest()], ..Choices::default() };
+    let cut = execute(&lab.shape, &exports, &older).unwrap();
+    assert_eq!(cut.bodies().next().unwrap().payments, [payment]);
 }
 
 #[test]
@@ -319,7 +324,7 @@ fn an_export_cannot_invent_a_channel() {
     let parcel = Parcel::new(Channel::default(), vec![credit]).unwrap();
     let (sent, mut exports) = (Channel { count: 0, ..parcel.after() }, exports(&lab));
     let link = LinkChange { peer: lab.shape.shards[1], sent, received: Channel::default() };
-    exports[3].1.opening.links.0 = Bounded::truncated(vec![link]);
+    exports[3].1.state.opening.links.0 = Bounded::truncated(vec![link]);
     exports[3].1.parcels.push(parcel);
     let error = execute(&lab.shape, &exports, &Choices::default()).unwrap_err();
     assert!(matches!(error, RestartError::Export { .. }), "{error}");
@@ -333,9 +338,9 @@ fn an_old_header_does_not_prove_a_newer_one_that_it_names_as_its_predecessor() {
     let mut all = exports(&lab);
     lab.live(2 * SECOND, |_| true);
     let mut unsigned = exports(&lab).remove(3);
-    (unsigned.1.opening.certified.signatures, unsigned.1.earlier) = Default::default();
+    (unsigned.1.state.opening.certified.signatures, unsigned.1.earlier) = Default::default();
     let (invented, old) = (unsigned.1.header().clone(), &mut all[3].1);
-    let certified = &mut old.opening.certified;
+    let certified = &mut old.state.opening.certified;
     certified.header.predecessor = invented.digest();
     let sign = |seat: u8| {
         certified.header.sign(smt_types::ReplicaIndex(seat), &keys::StandIn::new(seat.into()))
@@ -358,7 +363,7 @@ fn a_receipt_of_retired_keys_brings_no_payment() {
     let made = |hand_overs| {
         let evidence = archived(&lab, hand_overs, vec![payment.clone()]);
         let cut = execute_with(&lab.shape, &exports, &[evidence], &newest(&lab.shape, &exports));
-        cut.unwrap().report.payments.len()
+        cut.unwrap().bodies().flat_map(|body| &body.payments).count()
     };
     assert_eq!([made(&[]), made(&exports[0].1.hand_overs)], [0, 1]);
 }
@@ -416,7 +421,7 @@ fn four_liars_of_nine_can_neither_prove_a_state_nor_hide_a_payment() {
                 let own = smt_consensus::stored::own_header(&by.store, header.epoch);
                 own.unwrap().signed.unwrap().signature
             };
-            export.opening.certified.signatures =
+            export.state.opening.certified.signatures =
                 Bounded::truncated(lab.places[..signers].iter().map(sign).collect());
             (place.id.to_string(), export)
         };
@@ -469,7 +474,53 @@ fn after_a_fork_the_operators_choose_a_side_and_settle_the_difference() {
         execute(&shape, &exports, &Choices { adjustments: Some(adjustments), ..choices }).unwrap();
     let next = shape.successor(&cut, 1, 3).unwrap();
     assert_eq!(next.network.supply, shape.network.supply);
-    assert!(next.genesis.predecessor.unwrap().last_headers[0].is_forked);
+    let (_, start) = cut.continue_in(next.genesis).unwrap();
+    let credits = start.last_epochs.iter().flat_map(|last| &last.body.credits);
+    assert_eq!(credits.filter_map(Credit::adjustment).sum::<i128>(), missing);
+}
+
+/// Ends all nine shards while credits are on their way, some of them at relays.
+fn ended() -> (Lab, Vec<Address>) {
+    let mut lab = Lab::of(&shape_along(2, 4, Limits::DEVELOPMENT, SHRUNK));
+    lab.live(1_500_000, |_| true);
+    let owners = Vec::from_iter((0..36).step_by(4).map(|node| (node, lab.owner(node, 0))));
+    for seq in 0..2 {
+        for (at, (node, payer)) in owners.iter().enumerate() {
+            lab.submit(*node, &pay(payer, seq, owners[(at + 4) % 9].1.address, 5));
+        }
+        if seq == 1 {
+            (0..36).for_each(|node| lab.approve(node, &[Reconfiguration::End(Digest([7; 32]))]));
+        }
+        lab.live(SECOND, |_| true);
+    }
+    lab.live(3 * SECOND, |_| true);
+    assert!((0..36).all(|node| lab.replica(node).has_ended()));
+    (lab, owners.into_iter().map(|(_, owner)| owner.address).collect())
+}
+
+#[test]
+fn any_one_store_of_each_ended_shard_gives_the_same_genesis() {
+    let (lab, owners) = ended();
+    let (all, mut random) = (exports(&lab), Random::new(1));
+    let cut = execute(&lab.shape, &all, &Choices::default()).unwrap();
+    assert!(cut.report.delivered >= 9, "too few credits were on their way");
+    assert!(owners.iter().all(|owner| account(&lab.shape, &cut, *owner) == (START, 2)));
+    let genesis = lab.shape.successor(&cut, 2, 4).unwrap().genesis;
+    for _ in 0..8 {
+        let some = all.chunks(4).map(|shard| shard[random.index(4)].clone()).collect();
+        let cut = execute(&lab.shape, &some, &Choices::default()).unwrap();
+        assert_eq!(lab.shape.successor(&cut, 2, 4).unwrap().genesis, genesis);
+    }
+
+    // A payment that is in no closing cut was never final, whoever vouches for it.
+    let late = [archived(&lab, &[], vec![pay(&lab.owner(0, 0), 2, owners[1], 5)])];
+    let cut = execute_with(&lab.shape, &all, &late, &Choices::default()).unwrap();
+    assert_eq!(lab.shape.successor(&cut, 2, 4).unwrap().genesis, genesis);
+
+    let mut bare = all;
+    bare.iter_mut().for_each(|(_, export)| export.parcels.clear());
+    let error = execute(&lab.shape, &bare, &Choices::default()).unwrap_err();
+    assert!(matches!(error, RestartError::Credits(..)), "{error}");
 }
 
 /// Exports come from other operators. Whatever one of them sends, the restart either refuses it or

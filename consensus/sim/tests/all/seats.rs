@@ -438,7 +438,9 @@ fn views_may_change_in_the_closing_epoch() {
 
 #[test]
 fn other_scenes_bear_a_sample_of_troubles() {
-    for (scene, stride) in [("moved", 7), ("credits", 23), ("drill", 11)] {
+    for (scene, stride) in
+        [("moved", 7), ("credits", 23), ("drill", 11), ("end", 3), ("four-end", 11)]
+    {
         search(scene, 1, stride, |_| true);
     }
 }

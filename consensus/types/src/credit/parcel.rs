@@ -215,8 +215,9 @@ mod tests {
     use crate::{Address, Amount, Canonical as _, Epoch};
 
     fn parcels(count: u64) -> Vec<Parcel> {
-        let credits = (0..count)
-            .map(|number| Credit::of_fees(Address([1; 32]), Epoch(number), Amount(number)));
+        let credits = (0..count).map(|number| {
+            Credit::of_fees(crate::NetworkId(1), Address([1; 32]), Epoch(number), Amount(number))
+        });
         Parcel::pack(Channel::default(), credits).unwrap()
     }
 

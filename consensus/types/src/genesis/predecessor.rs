@@ -6,7 +6,7 @@
 
 use crate::codec::Bounded;
 use crate::limits::MAX_SHARDS;
-use crate::{Amount, Digest, Epoch, NetworkId};
+use crate::{Amount, Digest, Epoch, NetworkId, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// The maximum number of times that a network can be restarted. Each restart skips 2^32 log
@@ -22,24 +22,35 @@ pub struct Predecessor {
     pub ancestors: Bounded<Ancestor, MAX_ANCESTORS>,
     /// The state in which each new shard starts, in shard order.
     pub starts: Bounded<StartState, MAX_SHARDS>,
-    /// The header from which each old shard is continued, in shard order.
-    pub last_headers: Bounded<LastHeader, MAX_SHARDS>,
-    /// The BLAKE3 hash, without domain separation, of the file `restart.json`. That file lists what
-    /// the old network's last cut did, and what the restart has lost.
-    pub report: Digest,
     /// The network on which the shielded pool was founded, if the new network takes a pool over. A
     /// copy of a network that is made for development never takes the pool over, because private
     /// transfers made in the copy would also be valid in the original.
     pub pool: Option<PoolOrigin>,
 }
 
-/// A network that another one continues.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+/// A network that another one continues. Its keys may have leaked since, so one of its records
+/// counts only with a path to one of its last headers.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Ancestor {
     /// The ancestor's network number.
     pub network: NetworkId,
     /// The ancestor's genesis hash.
     pub genesis_hash: Digest,
+    /// The fee that each of its payments has cost.
+    pub fee: Amount,
+    /// It had 3^level shards.
+    pub level: u8,
+    /// The last header of each of them, in shard order.
+    pub last_headers: Bounded<LastHeader, MAX_SHARDS>,
+}
+
+impl Ancestor {
+    /// Returns the ancestor's shard that contains `shard`, and its last header.
+    #[must_use]
+    pub fn end_of(&self, shard: ShardAddress) -> Option<(ShardAddress, LastHeader)> {
+        let old = shard.prefix(self.level)?;
+        Some((old, *self.last_headers.get(usize::try_from(old.index()).ok()?)?))
+    }
 }
 
 /// The commitments to a shard's state at epoch 0. The accounts and the objects' data themselves are
@@ -56,23 +67,26 @@ pub struct StartState {
     pub position: u64,
 }
 
-/// The header of an old shard from which the new network continues. Anything after it is discarded.
+/// The header of an old shard's *last epoch*, which records what the restart itself has done.
+/// Nobody signs that header, and the new genesis vouches for it instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct LastHeader {
     /// The header's epoch.
     pub epoch: Epoch,
     /// The header's digest.
     pub digest: Digest,
-    /// Whether the shard had forked. If so, a receipt may belong to the branch that was abandoned.
-    pub is_forked: bool,
+    /// The header's time, in microseconds since 1970. All later dates belong to the next network.
+    pub time_us: u64,
 }
 
 /// The facts about a network from which the address and the parameters of its shielded pool are
 /// derived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PoolOrigin {
-    /// The network on which the pool was founded.
-    pub network: Ancestor,
+    /// The number of the network on which the pool was founded.
+    pub network: NetworkId,
+    /// That network's genesis hash.
+    pub genesis_hash: Digest,
     /// The founding network's level: it had 3^level shards.
     pub level: u8,
     /// The founding network's price for the first unit of storage, or 0 if it had no prices.

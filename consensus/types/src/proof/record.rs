@@ -11,6 +11,7 @@ use super::state::StateParts;
 use crate::codec::{Label, read_bytes, read_list, read_text};
 use crate::committee::MAX_REPLICAS;
 use crate::credit::Credit;
+use crate::genesis::Ancestor;
 use crate::header::{HeaderError, HeaderSignature};
 use crate::operation::{Event, MAX_ANSWER_BYTES, Outcome};
 use crate::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
@@ -140,7 +141,7 @@ impl Record {
 pub struct HistoryReceipt {
     /// A header of the record's epoch, or of a later one.
     pub header: SnapshotHeader,
-    /// The signatures of a quorum over the header.
+    /// The signatures of a quorum over the header. The last header of an old network has none.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
     /// The hand-overs from genesis to the committee that has signed.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
@@ -182,9 +183,31 @@ pub enum HistoryReceiptError {
     /// The committee has not certified the header.
     #[error(transparent)]
     Header(#[from] HeaderError),
+    /// The receipt is from before a restart, and does not lead to a last header.
+    #[error(
+        "it is from before a restart of the network, and the old keys prove nothing any more. \
+         `smt-node receipt verify` exchanges it for one that does"
+    )]
+    Unanchored,
     /// The record is not in the header's history.
     #[error(transparent)]
     Path(#[from] SlotProofError),
+}
+
+/// What vouches for the header of a history receipt.
+#[derive(Clone, Copy, Debug)]
+pub enum Authority<'a> {
+    /// The genesis committee of the header's shard, from which the receipt's hand-overs lead to the
+    /// committee that has signed.
+    Committee(&'a Committee),
+    /// The header's network, as a later genesis lists it. The header must be a last header.
+    Ancestor(&'a Ancestor),
+}
+
+impl<'a> From<&'a Committee> for Authority<'a> {
+    fn from(committee: &'a Committee) -> Authority<'a> {
+        Authority::Committee(committee)
+    }
 }
 
 impl HistoryReceipt {
@@ -194,17 +217,16 @@ impl HistoryReceipt {
         bytes.starts_with(&LABEL.mark)
     }
 
-    /// Verifies the whole receipt and returns its record. `genesis` is the genesis committee of the
-    /// header's shard, from which the hand-overs lead to the committee that signed the header.
+    /// Verifies the whole receipt and returns its record.
     ///
     /// This costs the verification of one header's signatures, and the same again for each
     /// hand-over.
     ///
     /// # Errors
     /// [`HistoryReceiptError`] for the first check that fails.
-    pub fn verify(
+    pub fn verify<'a>(
         &self,
-        genesis: &Committee,
+        authority: impl Into<Authority<'a>>,
         checker: &dyn Checker,
     ) -> Result<&Record, HistoryReceiptError> {
         let HistoryReceipt { header, signatures, hand_overs, record, .. } = self;
@@ -226,8 +248,20 @@ impl HistoryReceipt {
         {
             return Err(HistoryReceiptError::Payer);
         }
-        let succession = Succession::verify(Arc::new(genesis.clone()), hand_overs.iter(), checker)?;
-        header.check_quorum(signatures, succession.newest(), checker)?;
+        match authority.into() {
+            Authority::Committee(first) => {
+                let succession =
+                    Succession::verify(Arc::new(first.clone()), hand_overs.iter(), checker)?;
+                header.check_quorum(signatures, succession.newest(), checker)?;
+            }
+            Authority::Ancestor(old) => {
+                let last = old.end_of(header.shard).map(|(_, last)| last.digest);
+                if last != Some(header.digest()) || !signatures.is_empty() || !hand_overs.is_empty()
+                {
+                    return Err(HistoryReceiptError::Unanchored);
+                }
+            }
+        }
         Ok(self.check_path().map(|()| record)?)
     }
 
@@ -235,12 +269,12 @@ impl HistoryReceipt {
     ///
     /// # Errors
     /// As for [`HistoryReceipt::verify`], and `Foreign` if the record is not a payment.
-    pub fn verify_payment(
+    pub fn verify_payment<'a>(
         &self,
-        genesis: &Committee,
+        authority: impl Into<Authority<'a>>,
         checker: &dyn Checker,
     ) -> Result<FinalPayment, HistoryReceiptError> {
-        let Record::Payment(signed) = self.verify(genesis, checker)? else {
+        let Record::Payment(signed) = self.verify(authority, checker)? else {
             return Err(HistoryReceiptError::Foreign);
         };
         // The committee that signed began right after the last hand-over, or at genesis.

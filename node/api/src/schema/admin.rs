@@ -17,3 +17,11 @@ pub struct LogFilterSet {
     /// The previous filter.
     pub before: String,
 }
+
+/// The reply of `admin_copyStore`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StoreCopied {
+    /// The absolute path of the node's archive, if its operator has named one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub archive: Option<String>,
+}

@@ -43,7 +43,8 @@ pub struct EpochRows {
     pub operations: Vec<OperationRow>,
     /// The events that the operations have emitted.
     pub events: Vec<EventRow>,
-    /// The cursors that replace the request's. Continue with each of them.
+    /// The cursors that replace the request's. Continue with each of them. There are several if a
+    /// restart has split the shard.
     pub next: Vec<String>,
 }
 
@@ -59,11 +60,17 @@ pub enum PaymentKind {
     Answer,
     /// An object's reply to a payment that has had no effect. It returns the money.
     Refusal,
+    /// A restart has taken the amount from the account, which is both payer and payee.
+    AdjustedDown,
+    /// A restart has given the amount to the account, which is both payer and payee.
+    AdjustedUp,
 }
 
 /// A payment as one shard has recorded it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentRow {
+    /// The number of the network. It changes with each restart, after which epochs begin anew.
+    pub network: u32,
     /// The shard that has recorded the payment.
     pub shard: ShardWord,
     /// The epoch of the cut that recorded the payment.
@@ -95,6 +102,8 @@ pub struct PaymentRow {
 /// or for an earlier one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct VoidRow {
+    /// The number of the network. It changes with each restart, after which epochs begin anew.
+    pub network: u32,
     /// The epoch of the cut.
     pub epoch: Decimal<u64>,
     /// The payer.
@@ -107,6 +116,8 @@ pub struct VoidRow {
 /// history does not commit to them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OperationRow {
+    /// The number of the network. It changes with each restart, after which epochs begin anew.
+    pub network: u32,
     /// The shard.
     pub shard: ShardWord,
     /// The epoch of the cut that includes the operation.
@@ -142,6 +153,8 @@ pub struct OperationRow {
 /// An event that an object has emitted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EventRow {
+    /// The number of the network. It changes with each restart, after which epochs begin anew.
+    pub network: u32,
     /// The shard.
     pub shard: ShardWord,
     /// The epoch of the cut that includes the event's operation.

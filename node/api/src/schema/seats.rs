@@ -22,6 +22,9 @@ pub struct Change {
     /// The new budgets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub budgets: Option<BudgetsInfo>,
+    /// The plan of the restart for which the shard ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub end: Option<Hex32>,
 }
 
 /// What all objects of a shard may use together.
@@ -113,6 +116,8 @@ pub struct Seats {
     pub epoch: Decimal<u64>,
     /// The first epoch of the shard's current committee.
     pub since: Decimal<u64>,
+    /// Whether the shard has ended for a restart.
+    pub ended: bool,
     /// The shard's current rules.
     pub rules: u16,
     /// The newest rules that this node's release knows.

@@ -10,6 +10,7 @@
 
 mod folders;
 mod replay;
+mod restarts;
 mod statements;
 mod support;
 mod tampering;

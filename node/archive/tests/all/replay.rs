@@ -1,10 +1,11 @@
 //! The archive of a simulated network with faults has everything that its stores have.
 
 use crate::support::Shard;
-use smt_archive::balances::{Balances, Reason, postings};
-use smt_archive::statement::Statement;
+use smt_archive::balances::Balances;
+use smt_archive::statement::Part;
 use smt_archive::{Folder, Span, receipt};
 use smt_consensus::{Column, stored};
+use smt_ledger::history::{Reason, postings};
 use smt_replica::history::{HistoryReader, archived};
 use smt_sim::keys::StandInChecker;
 use smt_sim::run::Options;
@@ -50,7 +51,8 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
     let (archive, all) = (shard.archive(16), shard.span());
     let (folder, mut accounts) = (&archive.folder, BTreeSet::new());
     for decided in folder.read(all).map(Result::unwrap) {
-        let (body, postings) = (&decided.body, postings(&decided, folder.trust().fee));
+        let (body, postings) =
+            (&decided.body, postings(&decided.body, shard.address, folder.trust().fee));
         let segment = folder.segment_of(decided.cut.epoch()).unwrap();
         let kinds = [
             ("payments", !body.payments.is_empty()),
@@ -75,10 +77,12 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
             body.outcomes().last().cloned().map(Record::Operation),
         ];
         for record in payment.into_iter().chain(others.into_iter().flatten()) {
-            let receipt = receipt::receipt(segment.head(), &decided, record.clone()).unwrap();
+            let receipt = receipt::receipt(folder, &decided, record.clone()).unwrap();
             assert_eq!(
-                receipt
-                    .verify(shard.shape.network.committee(shard.address).unwrap(), &StandInChecker),
+                receipt.verify(
+                    &**shard.shape.network.committee(shard.address).unwrap(),
+                    &StandInChecker
+                ),
                 Ok(&record)
             );
         }
@@ -90,9 +94,9 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
     check_histories(shard, folder, &accounts);
     let later = Span { first: all.last / 4 + 1, ..all };
     for account in accounts.iter().filter(|account| !account.is_object()).step_by(5) {
-        Statement::make(folder, *account, later, &|_| true)
+        Part::make(folder, *account, later, &|_| true)
             .unwrap()
-            .verify(&shard.trust())
+            .verify(*account, &shard.trust())
             .unwrap();
     }
 }

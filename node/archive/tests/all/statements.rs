@@ -1,23 +1,26 @@
 //! A statement verifies only if it is true and complete.
 
 use crate::support::{Shard, busy_lab};
-use smt_archive::statement::{Movement, Statement};
+use smt_archive::statement::{Movement, Part, Statement};
 use smt_archive::{Flaw, Span};
-use smt_types::Amount;
+use smt_types::{Address, Amount};
 
-fn statement(shard: &Shard, owner: usize, span: Span) -> Statement {
-    let owner =
-        shard.shape.owners.iter().filter(|owner| owner.shard == shard.address).nth(owner).unwrap();
-    Statement::make(&shard.archive(4).folder, owner.address, span, &|_| true).unwrap()
+fn account(shard: &Shard, owner: usize) -> Address {
+    shard.shape.owners.iter().filter(|it| it.shard == shard.address).nth(owner).unwrap().address
+}
+
+fn statement(shard: &Shard, owner: usize, span: Span) -> Part {
+    Part::make(&shard.archive(4).folder, account(shard, owner), span, &|_| true).unwrap()
 }
 
 #[test]
 fn a_statement_has_the_balances_and_every_line() {
     let lab = busy_lab();
     let shard = Shard::of(&lab);
-    let file = statement(&shard, 0, shard.span()).to_file();
+    let (account, parts) = (account(&shard, 0), vec![statement(&shard, 0, shard.span())]);
+    let file = Statement { genesis: Vec::new(), account, parts }.to_file();
     let read = Statement::read(&mut file.as_slice()).unwrap();
-    let proven = read.verify(&shard.trust()).unwrap();
+    let proven = read.parts[0].verify(account, &shard.trust()).unwrap();
     assert_eq!(proven.closing.1.balance, Amount(lab.balance(0, &read.account)));
     let mut changes = Vec::from_iter(proven.lines.iter().map(|line| line.change));
     changes.sort_unstable();
@@ -28,11 +31,11 @@ fn a_statement_has_the_balances_and_every_line() {
 fn any_two_cuts_bound_a_statement() {
     let shard = Shard::of(&busy_lab());
     let (all, archive) = (shard.span(), shard.archive(4));
-    let account = statement(&shard, 0, all).account;
+    let account = account(&shard, 0);
     let lines = |span| {
-        Statement::make(&archive.folder, account, span, &|_| true)
+        Part::make(&archive.folder, account, span, &|_| true)
             .unwrap()
-            .verify(&shard.trust())
+            .verify(account, &shard.trust())
             .unwrap()
             .lines
             .len()
@@ -49,13 +52,12 @@ fn any_two_cuts_bound_a_statement() {
 fn only_the_last_cut_before_a_time_ends_a_period() {
     let shard = Shard::of(&busy_lab());
     let (all, archive) = (shard.span(), shard.archive(4));
-    let account = statement(&shard, 0, all).account;
+    let account = account(&shard, 0);
     let time = |epoch| archive.folder.cut(epoch).unwrap().time_us();
     let genesis = archive.folder.genesis();
     for last in 1..all.last {
-        let made =
-            Statement::make(&archive.folder, account, Span { last, ..all }, &|_| true).unwrap();
-        made.verify(&shard.trust()).unwrap();
+        let made = Part::make(&archive.folder, account, Span { last, ..all }, &|_| true).unwrap();
+        made.verify(account, &shard.trust()).unwrap();
         assert!(made.closing.is_last_before(time(last + 1), genesis));
         assert!(!made.closing.is_last_before(time(last + 1) + 1, genesis));
         assert!(!made.closing.is_last_before(time(last), genesis));
@@ -68,10 +70,13 @@ fn a_statement_with_other_lines_is_refused() {
     let shard = Shard::of(&busy_lab());
     let (all, trust) = (shard.span(), shard.trust());
     let whole = statement(&shard, 0, all);
-    let refuses = |forged: Statement, what: &str| {
-        assert!(matches!(forged.verify(&trust), Err(Flaw::Statement(_))), "accepted: {what}")
+    let refuses = |forged: Part, what: &str| {
+        assert!(
+            matches!(forged.verify(account(&shard, 0), &trust), Err(Flaw::Statement(_))),
+            "accepted: {what}"
+        )
     };
-    let edited = |edit: &dyn Fn(&mut Statement)| {
+    let edited = |edit: &dyn Fn(&mut Part)| {
         let mut forged = whole.clone();
         edit(&mut forged);
         forged
@@ -86,7 +91,7 @@ fn a_statement_with_other_lines_is_refused() {
             edited(&|forged| forged.lines[index].path.epoch.0 += 1),
             "a line has another epoch",
         );
-        let raise = |forged: &mut Statement| match &mut forged.lines[index].movement {
+        let raise = |forged: &mut Part| match &mut forged.lines[index].movement {
             Movement::Payment(signed) => signed.payment.amount.0 += 1,
             Movement::Credit(credit) => credit.amount.0 += 1,
             Movement::Void(seq) => seq.0 += 1,
@@ -97,13 +102,11 @@ fn a_statement_with_other_lines_is_refused() {
     refuses(edited(&|forged| forged.dates.clear()), "the dates are not proven");
     let later = statement(&shard, 0, Span { first: 4, ..all });
     refuses(
-        Statement { opening: later.opening, ..whole.clone() },
+        Part { opening: later.opening, ..whole.clone() },
         "it has lines from before its opening",
     );
     let other = statement(&shard, 1, all);
-    refuses(
-        Statement { lines: whole.lines.clone(), ..other.clone() },
-        "it has the lines of another account",
-    );
-    assert!(Statement { account: other.account, ..whole }.verify(&trust).is_err());
+    let borrowed = Part { lines: whole.lines.clone(), ..other };
+    assert!(matches!(borrowed.verify(account(&shard, 1), &trust), Err(Flaw::Statement(_))));
+    assert!(whole.verify(account(&shard, 1), &trust).is_err());
 }

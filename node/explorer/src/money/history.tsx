@@ -38,7 +38,7 @@ type Entry = History["entries"][number];
  * Collected fees, refunds and payments by objects have no page, so they get a label.
  */
 function nameOf(
-  { id, direction, counterparty, collected, returned, epoch = "" }: Entry,
+  { id, direction, counterparty, collected, returned, adjusted, epoch = "" }: Entry,
   address: string,
 ) {
   if (collected)
@@ -47,6 +47,7 @@ function nameOf(
         fees and gas of epoch <Amount of={epoch} />
       </>
     );
+  if (adjusted) return "adjusted by a restart";
   if (returned) return "returned";
   return isObject(direction === "out" ? address : counterparty) ? (
     "by an object"

@@ -30,13 +30,14 @@ interface Budgets {
 
 /**
  * A change that needs the approval of a quorum of operators. It is one of three things: a new `key`
- * for the seat `replica`, new `rules`, or new `budgets`.
+ * for the seat `replica`, new `rules`, new `budgets`, or the `end` for a restart's plan.
  */
 interface Change {
   replica?: number;
   key?: string;
   rules?: number;
   budgets?: Budgets;
+  end?: string;
 }
 
 interface Seat {
@@ -71,7 +72,13 @@ const budgetsText = ({ fuel_per_second, bytes_per_second }: Budgets) =>
   `budgets of ${grouped(foreign(fuel_per_second))} fuel and ${size(bytes_per_second)} a second`;
 
 /** Renders a change as a phrase, such as "key … for seat 2" or "rules 3". */
-function ChangeText({ of: { replica, key, rules, budgets } }: { of: Change }) {
+function ChangeText({ of: { replica, key, rules, budgets, end } }: { of: Change }) {
+  if (end)
+    return (
+      <>
+        the end for restart <Id of={end} />
+      </>
+    );
   if (key)
     return (
       <>

@@ -4,14 +4,14 @@ use super::Answer;
 use super::files::with_file;
 use super::wire::{exact, text};
 use crate::seeds::{CHECKER, shape, state};
-use smt_archive::balances::{Balances, postings};
+use smt_archive::balances::Balances;
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
 use smt_archive::listing::{checkpoint_name, segment_name};
-use smt_archive::statement::Statement;
+use smt_archive::statement::Part;
 use smt_archive::{ArchiveError, Folder, Head, Segment, Span, Trust, rows};
-use smt_ledger::history::Body;
-use smt_types::{Canonical as _, Epoch};
+use smt_ledger::history::{Body, postings};
+use smt_types::{Address, Canonical as _, Epoch};
 use std::sync::{Arc, OnceLock};
 
 /// The epochs of the seeds. They have payments, credits, a void and operations.
@@ -48,9 +48,7 @@ pub(crate) fn seed(target: &str) -> Vec<u8> {
                 .filter(|owner| owner.shard == state().node.shard)
                 .nth(1)
                 .unwrap();
-            let statement = Statement::make(&folder, payee.address, SPAN, &|_| true).unwrap();
-            // The genesis has a target of its own.
-            Statement { genesis: Vec::new(), ..statement }.to_bytes()
+            (payee.address, Part::make(&folder, payee.address, SPAN, &|_| true).unwrap()).to_bytes()
         }
         _ => (head().clone(), Vec::from_iter(SPAN.epochs().map(body))).to_bytes(),
     }
@@ -76,7 +74,7 @@ pub(crate) fn content(bytes: &[u8]) -> Answer {
         let Some(transactions) = body.transactions(summary.cut.header.epoch) else { continue };
         let decided = Decided { cut: summary.cut.clone(), body, transactions };
         rows::rows(&decided, &shape().genesis, 0).for_each(drop);
-        for posting in postings(&decided, trust.fee) {
+        for posting in postings(&decided.body, decided.cut.header.shard, trust.fee) {
             smt_replica::history::archived(&decided, &posting.account);
         }
     }
@@ -95,6 +93,8 @@ pub(crate) fn checkpoint(mut bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn statement(bytes: &[u8]) -> Answer {
-    let statement: Statement = exact(bytes, usize::MAX)?;
-    statement.verify(&trust()).map(|proven| format!("{} lines", proven.lines.len())).map_err(text)
+    let (account, part): (Address, Part) = exact(bytes, usize::MAX)?;
+    part.verify(account, &trust())
+        .map(|proven| format!("{} lines", proven.lines.len()))
+        .map_err(text)
 }

@@ -10,7 +10,7 @@
 
 use crate::disk_space::free_bytes;
 use crate::handle::ReplicaHandle;
-use crate::past::{Continuation, PART_BYTES};
+use crate::past::{Continuation, PART_BYTES, Past};
 use crate::peers::PeerBook;
 use crate::sync::{Answer, Ask};
 use smt_archive::web::Mirror;
@@ -73,6 +73,8 @@ type Copying = JoinHandle<Result<Span, ArchiveError>>;
 pub(super) struct Filler {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) peer_book: Arc<PeerBook>,
+    /// The running network or an ancestor, and its folder.
+    pub(super) past: Arc<Past>,
     pub(super) folder: Arc<Folder>,
     pub(super) mirrors: Vec<Mirror>,
     /// The free disk space below which the replica pauses, in MiB.
@@ -87,7 +89,7 @@ impl Filler {
         let (mut reported, mut retry, mut attempts) =
             (None::<Instant>, Instant::now(), Attempts::new());
         loop {
-            let gaps = tokio::task::block_in_place(|| self.handle.past.missing());
+            let gaps = tokio::task::block_in_place(|| self.past.missing());
             // A new gap is tried at once, however long the older ones have been waiting.
             if gaps.is_empty() || (failed.as_ref() == Some(&gaps) && retry.elapsed() < pause) {
                 if gaps.is_empty() && reported.take().is_some() {
@@ -116,7 +118,8 @@ impl Filler {
             // Peers may not be connected yet, so only a failure that lasts is worth a warning, and
             // only once.
             if let Some(gap) = gaps.last().filter(|_| pause == PAUSE_OF_WARNING) {
-                warn!(%node, gaps = gaps.len(), "this node's history lacks {gap}: {reason}");
+                let (folder, gaps) = (&self.folder, gaps.len());
+                warn!(%node, gaps, "this node's history lacks {gap} of {folder}: {reason}");
             }
             (failed, retry) = (Some(gaps), Instant::now());
         }
@@ -196,20 +199,25 @@ impl Filler {
         // keep a stopped node's store open.
         let (handle, folder, swarm) =
             (Arc::downgrade(&self.handle), self.folder.clone(), self.handle.swarm().clone());
+        let (past, wanted) = (Arc::downgrade(&self.past), gap.shifted(self.past.offset));
         let copy = move || {
             let should_continue = |_| handle.upgrade().is_some_and(|handle| handle.is_running());
             // The copy calls this with the segment's *head*, which lists its headers. Accept only a
             // segment that overlaps the gap and ends on our chain of headers.
-            let accept = |head: &Head| match handle.upgrade() {
-                Some(handle) if head.span.within(gap).count() > 0 => {
-                    check_anchor(&handle, &folder, head)
+            let accept = |head: &Head| match past.upgrade() {
+                Some(past) if head.span.within(gap).count() > 0 => {
+                    check_anchor(&past, &folder, head)
                 }
                 _ => Err(Flaw::OtherSpan(head.span)),
             };
             match source {
                 Source::Peer(node, peer) => {
-                    let mut download =
-                        Download { swarm, peer, part: Cursor::default(), next: Some((gap, None)) };
+                    let mut download = Download {
+                        swarm,
+                        peer,
+                        part: Cursor::default(),
+                        next: Some((wanted, None)),
+                    };
                     folder.copy(
                         &mut download,
                         &format!("the segment from replica {node}"),
@@ -242,10 +250,10 @@ impl Filler {
 /// beginning of the segment, which lists its headers. If the node knows no header for the segment's
 /// last epoch, the segment must be signed by the current committee, because a former committee's
 /// keys may have leaked.
-fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<(), Flaw> {
+fn check_anchor(past: &Past, folder: &Folder, head: &Head) -> Result<(), Flaw> {
     // `head.before` is the cut just before the segment's first epoch.
     let (last, opening) = (head.span.last, head.before.epoch());
-    match handle.past.digest_of(last) {
+    match past.digest_of(last) {
         Some(known) if head.cut(last).map(|cut| cut.header.digest()) != Some(known) => {
             Err(Flaw::OtherChain(last))
         }
@@ -257,7 +265,7 @@ fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<
                 .segment_of(opening)
                 .is_ok_and(|older| older.head().cut(opening) != Some(&head.before))
             {
-                handle.past.discard(opening, &folder.invalid()(Flaw::OtherChain(opening)));
+                past.discard(opening, &folder.invalid()(Flaw::OtherChain(opening)));
             }
             Ok(())
         }
@@ -280,7 +288,7 @@ struct Download {
     peer: PeerId,
     /// The most recently received part, with the position up to which it has been read.
     part: Cursor<Vec<u8>>,
-    /// The span and offset to request next, or `None` after the last part.
+    /// The running numbers and the offset to request next, or `None` after the last part.
     next: Option<(Span, Option<u64>)>,
 }
 

@@ -15,21 +15,65 @@
 //! nodes. A new store therefore has to read the whole archive once.
 
 use crate::handle::ReplicaHandle;
-use crate::past::{self, Indexed};
+use crate::lineage;
+use crate::past::{Indexed, Past};
 use smt_archive::listing::segment_name;
 use smt_archive::span::union;
 use smt_archive::{ArchiveError, Flaw, Folder, Segment, Span};
+use smt_base::output::chain;
 use smt_consensus::{Column, Write, stored};
 use smt_store::disk::Disk;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tracing::error;
 
 /// The number of rows that are sorted and written together.
 const ROWS_AT_ONCE: usize = 1 << 18;
 
+/// The shortest and the longest pause between two searches for new segments of the ancestors.
+const PAUSE: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+
+/// Indexes the ancestors' segments, newest first, until the task is aborted or the replica stops.
+pub(super) async fn run_for_ancestors(handle: Arc<ReplicaHandle>) {
+    loop {
+        let (own, began) = (handle.clone(), Instant::now());
+        let pass = tokio::task::spawn_blocking(move || {
+            for past in own.lineage.earlier().filter(|_| own.status().paused.is_none()) {
+                let Some(folder) = &past.folder else { continue };
+                // Other processes fetch and prune these files, and so do a split shard's siblings.
+                if advance(&own, past, folder)? || folder.rescan()? {
+                    return Ok(true);
+                }
+            }
+            own.lineage.set_indexing(false);
+            super::ancestors::derive_start_accounts(&own).map(|()| false)
+        });
+        let has_more = match pass.await {
+            Ok(Ok(has_more)) => has_more,
+            Ok(Err(ArchiveError::Interrupted)) | Err(_) => return,
+            Ok(Err(error)) => {
+                error!("cannot index the history from before the restart: {}", chain(&error));
+                false
+            }
+        };
+        handle.lineage.set_indexing(has_more);
+        if !has_more {
+            // Listing many years of files takes a second, so spend little of the time on that.
+            tokio::time::sleep(began.elapsed().saturating_mul(100).clamp(PAUSE, PAUSE_MAX)).await;
+        }
+    }
+}
+
 /// Indexes the newest segment that has no rows yet. If there is none, deletes the rows of segments
 /// that have been pruned from the archive. Returns `true` if it worked on a segment, in which case
 /// the caller should call it again at once.
-pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, ArchiveError> {
-    let (past, listing) = (&handle.past, folder.listing());
+pub(super) fn advance(
+    handle: &ReplicaHandle,
+    past: &Past,
+    folder: &Folder,
+) -> Result<bool, ArchiveError> {
+    let listing = folder.listing();
     let Indexed { runs, oldest } = past.indexed();
     let runs = union(runs);
     let (files, stored) = (listing.epochs(), past.in_store());
@@ -43,12 +87,12 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
     if let Some(unindexed) = candidates.into_iter().rfind(|run| past.digest_of(run.last).is_some())
     {
         let index = |segment: &Segment| {
-            index(handle, folder, segment, unindexed.within(segment.head().span))
+            index(handle, past, folder, segment, unindexed.within(segment.head().span))
         };
         match past.in_segment(unindexed.last, index) {
             Ok(span) => {
                 let runs = (&runs | &union([span])).iter().map(Span::from).collect();
-                commit(handle, [Indexed { runs, oldest: oldest.min(span.first) }.write()])?;
+                commit(handle, [Indexed { runs, oldest: oldest.min(span.first) }.write(past)])?;
             }
             // The folder's list of files has changed, so the segment was set aside as damaged or an
             // operator deleted it. That is not an error: the next call works with the new list.
@@ -70,16 +114,19 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
         let shrunk = Indexed { runs: kept.among(&runs), oldest };
         let disk = Disk::new(handle.store().clone());
         // Start at the key `[0]`, which skips `Indexed` under the empty key. Each row's key ends
-        // with its epoch, which `number_of` reads.
+        // with a running number, which `number_of` reads.
         let rows =
             stored::rows(&disk, Column::Archived, &[], &[0]).take_while(|_| handle.is_running());
-        let old = rows.filter(|(key, _)| stored::number_of(key) < Some(kept.first));
+        let pruned = Span { first: 1, last: kept.first.saturating_sub(1) }.shifted(past.offset);
+        let old = rows.filter(|(key, _)| {
+            stored::number_of(key).is_some_and(|running| pruned.epochs().contains(&running))
+        });
         commit(
             handle,
-            std::iter::once(shrunk.write())
+            std::iter::once(shrunk.write(past))
                 .chain(old.map(|(key, _)| stored::delete(Column::Archived, key))),
         )?;
-        commit(handle, [Indexed { oldest: kept.first, ..shrunk }.write()])?;
+        commit(handle, [Indexed { oldest: kept.first, ..shrunk }.write(past)])?;
     }
     Ok(false)
 }
@@ -88,30 +135,30 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
 /// segment is not trusted, because it could have been copied into the folder from anywhere.
 fn index(
     handle: &ReplicaHandle,
+    past: &Past,
     folder: &Folder,
     segment: &Segment,
     span: Span,
 ) -> Result<Span, ArchiveError> {
     // The segment must have the same header for the last epoch as this node's own chain.
     let last = segment.head().cut(span.last).map(|cut| cut.header.digest());
-    if handle.past.digest_of(span.last) != last {
+    if past.digest_of(span.last) != last {
         let path = folder.path(&segment_name(segment.head().span));
         return Err(ArchiveError::invalid(path.display())(Flaw::OtherChain(span.last)));
     }
     let mut rows = Vec::new();
     for epoch in span.epochs() {
-        rows.extend(
-            // Reading an epoch verifies it against its header.
-            past::tags(&segment.read(epoch)?, folder.trust()).into_iter().map(|tag| (tag, epoch)),
-        );
+        // Reading an epoch verifies it against its header.
+        let tags = lineage::tags(&segment.read(epoch)?, folder.trust().fee, handle.node().shard);
+        rows.extend(tags.into_iter().map(|tag| (tag, epoch.saturating_add(past.offset))));
         if rows.len() >= ROWS_AT_ONCE || epoch == span.last {
             // The store writes sorted keys much faster.
             rows.sort_unstable();
             rows.dedup();
             commit(
                 handle,
-                rows.drain(..).map(|(tag, epoch)| {
-                    stored::put(Column::Archived, past::index_key(tag, epoch), &())
+                rows.drain(..).map(|(tag, running)| {
+                    stored::put(Column::Archived, lineage::index_key(tag, running), &())
                 }),
             )?;
         }

@@ -72,7 +72,10 @@ pub fn first_needed(past: &Past) -> Option<Epoch> {
 pub fn overdue_epochs(handle: &ReplicaHandle) -> Option<u64> {
     let (last, decided) =
         (handle.past.folder.as_ref()?.listing().extent().last, handle.status().epoch);
-    Some(if handle.seals_promptly { decided } else { last_aged(decided) }.saturating_sub(last))
+    Some(
+        if handle.archive_dir.is_some() { decided } else { last_aged(decided) }
+            .saturating_sub(last),
+    )
 }
 
 /// Returns the last epoch that every archive seals once the cut `decided` is the newest. The store
@@ -85,12 +88,20 @@ fn last_aged(decided: u64) -> u64 {
 /// Does nothing unless the node is configured to seal promptly.
 pub fn seal_the_rest(handle: &ReplicaHandle) {
     let began = Instant::now();
-    if let Some(folder) = handle.past.folder.as_ref().filter(|_| handle.seals_promptly)
+    if let Some(folder) = handle.past.folder.as_ref().filter(|_| handle.archive_dir.is_some())
         && let Err(error) =
             seal(&handle.past, folder, u64::MAX, &|_| began.elapsed() < SHUTDOWN_SEAL_TIMEOUT)
     {
         warn!("the last epochs get into the archive at the next start: {}", chain(&error));
     }
+}
+
+/// Seals all epochs of a store that no node is using. Does nothing without an archive.
+///
+/// # Errors
+/// [`ArchiveError`].
+pub fn seal_all(past: &Past, should_continue: ShouldContinue<'_>) -> Result<(), ArchiveError> {
+    past.folder.as_ref().map_or(Ok(()), |folder| seal(past, folder, u64::MAX, should_continue))
 }
 
 /// Seals the store's unsealed epochs up to `due`, and merges the pieces of complete windows, oldest
@@ -238,7 +249,7 @@ impl Sealer {
         }
         // Index before sealing. Indexing detects files that belong to another chain of headers and
         // moves them out of the way. Sealing would fail next to such a file.
-        let (has_more, due) = (index::advance(&handle, &self.folder)?, self.due());
+        let (has_more, due) = (index::advance(&handle, &handle.past, &self.folder)?, self.due());
         seal(&handle.past, &self.folder, due, &should_continue)?;
         if due == u64::MAX {
             self.write_checkpoint()?;

@@ -1,6 +1,6 @@
 //! Stores the changes of seats, rules and budgets that the node's operator has approved. Each
 //! [`Approval`] is a file of canonical bytes in the folder `approvals` of the node's state
-//! directory. The file is named `seat-FINGERPRINT`, `rules-N` or `budgets-N`.
+//! directory. The file is named `seat-FINGERPRINT`, `rules-N`, `budgets-N` or `end`.
 //!
 //! Commands write and delete these files, and the running node reads them. So an approval survives
 //! a restart, and approving requires write access to the state directory.
@@ -34,6 +34,9 @@ pub enum Name {
     /// New budgets. A shard numbers its changes of budgets consecutively, and the file is named
     /// after that number. So a second approval for the same number replaces the first.
     Budgets(Budgets),
+    /// The end of the shard, identified by the fingerprint of its plan. An operator approves one
+    /// plan at a time.
+    End(Fingerprint),
 }
 
 impl From<&Reconfiguration> for Name {
@@ -42,6 +45,7 @@ impl From<&Reconfiguration> for Name {
             Reconfiguration::Seat(change) => Name::Seat(Fingerprint::from(&change.new.ed25519)),
             Reconfiguration::Rules(rules) => Name::Rules(*rules),
             Reconfiguration::Budgets(budgets) => Name::Budgets(*budgets),
+            Reconfiguration::End(plan) => Name::End(Fingerprint::of(&plan.0)),
         }
     }
 }
@@ -50,6 +54,7 @@ impl fmt::Display for Name {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Name::Seat(key) => write!(f, "key {key}"),
+            Name::End(plan) => write!(f, "the end for restart {plan}"),
             Name::Rules(rules) => write!(f, "rules {rules}"),
             Name::Budgets(Budgets { fuel_per_second, bytes_per_second, .. }) => {
                 write!(f, "budgets of {fuel_per_second} fuel and {bytes_per_second} bytes a second")
@@ -79,6 +84,7 @@ impl Approvals {
             Name::Seat(key) => format!("seat-{key}"),
             Name::Rules(rules) => format!("rules-{rules}"),
             Name::Budgets(budgets) => format!("budgets-{}", budgets.number),
+            Name::End(_) => "end".to_owned(),
         })
     }
 

@@ -232,6 +232,7 @@ fn obsolete_reason(
 ) -> Option<String> {
     match &approval.change {
         _ if decided >= approval.lapses => Some("it has lapsed".to_owned()),
+        Reconfiguration::End(_) => None,
         Reconfiguration::Rules(new) if *new > Rules::NEWEST => {
             Some("this release does not know these rules".to_owned())
         }

@@ -144,7 +144,7 @@ impl Accounts {
         if let Some(epoch) = self.credited_epochs(BTreeSet::from([*id])).await.remove(id) {
             return Some(epoch);
         }
-        let (epoch, record) = self.node.archived(id.0).await.ok()??;
+        let (record, epoch, _) = self.node.archived(id.0).await.ok()??;
         matches!(record, Record::Credit(_)).then_some(epoch)
     }
 

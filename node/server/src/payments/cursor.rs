@@ -8,21 +8,24 @@
 //! | generation | 2 | the number of restarts before its network, because each begins at epoch 0 |
 //! | position | 17 | an epoch, and a place in that epoch |
 //! | list | 9 | the shard, and the end of the account's address |
-//! | header | 16 | the start of the digest of that epoch's header, which fixes all that came before |
+//! | header | 16 | the start of the digest of that epoch's header, or of the genesis hash, which fixes all that came before |
 //!
 //! Numbers are big-endian, so the cursors of one list ascend as strings, also across restarts.
 
-use crate::node::{self, Node};
+use crate::node::Node;
 use smt_api::error::{ErrorKind, RpcError};
+use smt_types::genesis::Ancestor;
 use smt_types::{Address, Canonical as _, Digest, Epoch, Genesis, ShardAddress};
 use std::cmp::Ordering;
 use std::fmt;
 
-/// A node that is up to date can lag behind another by this many epochs, or by `LAG_MS_MAX`.
+/// A cursor belongs to another chain of headers if it is ahead of a node that is up to date by more
+/// than this many epochs, and also by more than `LAG_MS_MAX`.
 const LAG_EPOCHS_MAX: u64 = 10;
 const LAG_MS_MAX: u64 = 60_000;
 
-/// A position in a list of one network.
+/// A position in a list. In a cursor its epoch is that of one network, and in an account's history
+/// it is a running number (see [`Lineage`](smt_replica::lineage::Lineage)).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Position {
     pub(super) epoch: u64,
@@ -38,8 +41,13 @@ impl Position {
     }
 
     /// Returns the position just before `first`, the first epoch that a node has.
-    pub(super) fn before(first: Epoch) -> Position {
-        Position::end_of(first.0.saturating_sub(1))
+    pub(super) fn before(first: u64) -> Position {
+        Position::end_of(first.saturating_sub(1))
+    }
+
+    /// Returns the same place in the epoch that is `epochs` later.
+    pub(super) fn shifted(self, epochs: u64) -> Position {
+        Position { epoch: self.epoch.saturating_add(epochs), ..self }
     }
 
     /// Returns the bytes with which a cursor names this position. The keys of an account's history
@@ -61,10 +69,13 @@ impl Position {
 /// A cursor, which is unverified until its checks have passed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Cursor {
-    generation: u16,
+    pub(super) generation: usize,
     pub(super) position: Position,
-    pub(crate) shard: ShardAddress,
+    /// A shard of the cursor's own network.
+    pub(super) shard: ShardAddress,
+    /// The end of the account's address, or zeros in a shard's list.
     account: [u8; 4],
+    /// The start of the digest that fixes the position's epoch.
     header: [u8; 16],
 }
 
@@ -78,31 +89,26 @@ fn header_tag(Digest(digest): Digest) -> [u8; 16] {
     digest.first_chunk().copied().unwrap_or_default()
 }
 
-fn generation(genesis: &Genesis) -> u16 {
-    let ancestors = genesis.predecessor.as_ref().map_or(0, |old| old.ancestors.len());
-    u16::try_from(ancestors).unwrap_or(u16::MAX)
-}
-
 impl Cursor {
     /// Creates a cursor of the history of `account`, or with `None` of the rows of `shard`. `header`
     /// is the digest of the header of the position's epoch.
     pub(super) fn new(
-        genesis: &Genesis,
+        generation: usize,
         shard: ShardAddress,
         account: Option<&Address>,
         position: Position,
         header: Digest,
     ) -> Cursor {
         let (account, header) = (account_tag(account), header_tag(header));
-        Cursor { generation: generation(genesis), position, shard, account, header }
+        Cursor { generation, position, shard, account, header }
     }
 
-    /// Parses the parameter `name`, and checks that it is a cursor of this network and of the
-    /// history of `account`, or with `None` of the rows of a shard.
+    /// Parses the parameter `name`, and checks that it is a cursor of this network or an ancestor,
+    /// and of the history of `account`, or with `None` of the rows of a shard.
     ///
     /// # Errors
-    /// `invalid_params` if it belongs to another list. A cursor from before a restart gives
-    /// `pruned`, or `undone` if the restart has abandoned its epoch.
+    /// `invalid_params` if it belongs to another list. `undone` if a restart has abandoned its
+    /// epoch.
     pub(crate) fn parse(
         genesis: &Genesis,
         account: Option<&Address>,
@@ -119,13 +125,14 @@ impl Cursor {
                 && account.is_none_or(|address| cursor.shard.contains(address))
         };
         let cursor = Cursor::decode(text).filter(is_of_list).ok_or_else(|| invalid(list))?;
-        match cursor.generation.cmp(&generation(genesis)) {
-            Ordering::Less if cursor.is_abandoned(genesis) => Err(undone()),
-            Ordering::Less => Err(before_restart()),
-            Ordering::Equal if cursor.shard.level() == genesis.level => Ok(cursor),
-            Ordering::Equal => Err(undone()),
-            Ordering::Greater => Err(invalid("is from after a restart, and this node is not")),
-        }
+        let is_kept = match genesis.ancestors().iter().rev().nth(cursor.generation) {
+            Some(old) => cursor.is_kept_by(old),
+            None if cursor.generation == genesis.ancestors().len() => {
+                cursor.shard.level() == genesis.level
+            }
+            None => return Err(invalid("is from after a restart, and this node is not")),
+        };
+        if is_kept { Ok(cursor) } else { Err(undone()) }
     }
 
     fn decode(text: &str) -> Option<Cursor> {
@@ -133,20 +140,23 @@ impl Cursor {
         let (generation, position, shard, account, header) =
             <([u8; 2], [u8; 17], ShardAddress, _, _)>::from_bytes(&bytes, bytes.len()).ok()?;
         let (generation, position) =
-            (u16::from_be_bytes(generation), Position::at_end_of(&position)?);
+            (u16::from_be_bytes(generation).into(), Position::at_end_of(&position)?);
         Some(Cursor { generation, position, shard, account, header })
     }
 
-    /// Returns whether the last restart has provably not continued from this cursor's header.
-    fn is_abandoned(&self, genesis: &Genesis) -> bool {
-        let is_of_predecessor = self.generation.checked_add(1) == Some(generation(genesis));
-        let old = genesis.predecessor.as_ref().filter(|_| is_of_predecessor);
-        old.and_then(|old| old.last_headers.get(usize::try_from(self.shard.index()).ok()?))
-            .is_some_and(|last| match self.position.epoch.cmp(&last.epoch.0) {
-                Ordering::Less => false,
-                Ordering::Equal => header_tag(last.digest) != self.header,
-                Ordering::Greater => true,
-            })
+    /// Returns whether the cursor can lie in the kept history of its network `old`.
+    fn is_kept_by(&self, old: &Ancestor) -> bool {
+        let end = old.end_of(self.shard).filter(|(shard, _)| *shard == self.shard);
+        end.is_some_and(|(_, last)| match self.position.epoch.cmp(&last.epoch.0) {
+            Ordering::Less => true,
+            Ordering::Equal => header_tag(last.digest) == self.header,
+            Ordering::Greater => false,
+        })
+    }
+
+    /// Returns the position with the running number of its epoch.
+    pub(super) fn running(&self, node: &Node) -> Position {
+        self.position.shifted(node.handle.lineage.generation(self.generation).offset)
     }
 
     /// Checks the cursor against this node's chain of headers. A cursor that is slightly ahead of
@@ -155,18 +165,25 @@ impl Cursor {
     /// # Errors
     /// `undone` if the chain has another header, or `pruned` if the node no longer knows.
     pub(super) async fn check_header(&self, node: &Node) -> Result<(), RpcError> {
-        let epoch = self.position.epoch;
-        let lead = epoch.saturating_sub(node.handle.past.newest());
+        let (generation, epoch, running) =
+            (self.generation, self.position.epoch, self.running(node).epoch);
+        let lead = running.saturating_sub(node.running(Epoch(node.handle.past.newest())));
         if lead > 0 {
             let lead_ms = lead.saturating_mul(node.view.genesis.epoch_ms.into());
             // No node of this chain can be so far ahead, and the client would wait in vain.
             let is_far = lead > LAG_EPOCHS_MAX && lead_ms > LAG_MS_MAX;
             return if is_far { Err(undone()) } else { Ok(()) };
         }
-        match node.read_headers(epoch, move |past| past.digest_of(epoch)).await? {
+        match node
+            .read_headers(running, move |all| all.generation(generation).digest_of(epoch))
+            .await?
+        {
             Some(digest) if header_tag(digest) == self.header => Ok(()),
             Some(_) => Err(undone()),
-            None => Err(node::pruned("the cursor's epoch was deleted here", node.first_kept())),
+            None => {
+                let first = node.handle.lineage.first_complete(node.first_in_store());
+                Err(node.pruned_before("the cursor's epoch was deleted here", first))
+            }
         }
     }
 }
@@ -174,7 +191,10 @@ impl Cursor {
 impl fmt::Display for Cursor {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Cursor { generation, position, shard, account, header } = *self;
-        let rest = (shard, account, header).to_bytes();
+        let (generation, rest) = (
+            u16::try_from(generation).map_err(|_| fmt::Error)?,
+            (shard, account, header).to_bytes(),
+        );
         to.write_str(&hex::encode(
             [&generation.to_be_bytes()[..], &position.to_bytes(), &rest].concat(),
         ))
@@ -187,31 +207,28 @@ fn undone() -> RpcError {
     RpcError::new(ErrorKind::Undone, text)
 }
 
-/// Returns the error for a list that would have to reach into the time before a restart.
-pub(super) fn before_restart() -> RpcError {
-    let text =
-        "this network was restarted, and only the old network's archive has what came before";
-    node::pruned(text, Epoch(1))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use smt_types::genesis::{Ancestor, LastHeader, Predecessor};
-    use smt_types::{Bounded, NetworkId};
+    use smt_types::genesis::{LastHeader, Predecessor};
+    use smt_types::{Amount, Bounded, NetworkId};
 
     const ANN: Address = Address([1; 32]);
     const LAST: Digest = Digest([5; 32]);
 
-    /// A network of one shard whose predecessor was continued from the header `LAST` of epoch 50.
+    /// A network of one shard whose ancestors have each ended with the header `LAST` of epoch 500.
     fn after_restarts(count: usize) -> Genesis {
-        let ancestor = Ancestor { network: NetworkId(1), genesis_hash: Digest::ZERO };
-        let last = LastHeader { epoch: Epoch(50), digest: LAST, is_forked: false };
+        let last = LastHeader { epoch: Epoch(500), digest: LAST, time_us: 0 };
+        let ancestor = Ancestor {
+            network: NetworkId(1),
+            genesis_hash: Digest::ZERO,
+            fee: Amount::ZERO,
+            level: 0,
+            last_headers: Bounded::truncated(vec![last]),
+        };
         let predecessor = (count > 0).then(|| Predecessor {
             ancestors: Bounded::truncated(vec![ancestor; count]),
             starts: Bounded::default(),
-            last_headers: Bounded::truncated(vec![last]),
-            report: Digest::ZERO,
             pool: None,
         });
         Genesis {
@@ -222,8 +239,7 @@ mod tests {
     }
 
     fn text(restarts: usize, position: Position, header: Digest) -> String {
-        Cursor::new(&after_restarts(restarts), ShardAddress::ROOT, Some(&ANN), position, header)
-            .to_string()
+        Cursor::new(restarts, ShardAddress::ROOT, Some(&ANN), position, header).to_string()
     }
 
     #[test]
@@ -251,7 +267,7 @@ mod tests {
 
     #[test]
     fn a_cursor_of_another_list_or_network_is_refused() {
-        use ErrorKind::{InvalidParams, Pruned, Undone};
+        use ErrorKind::{InvalidParams, Undone};
         let end = |restarts, epoch, header| text(restarts, Position::end_of(epoch), header);
         let cases = [
             ("another account", 0, Some(Address([2; 32])), end(0, 1, LAST), InvalidParams),
@@ -259,15 +275,16 @@ mod tests {
             ("cut off", 0, Some(ANN), end(0, 1, LAST)[..86].to_owned(), InvalidParams),
             ("too long", 0, Some(ANN), end(0, 1, LAST) + "00", InvalidParams),
             ("a later network", 0, Some(ANN), end(1, 1, LAST), InvalidParams),
-            ("before the last header", 1, Some(ANN), end(0, 49, Digest::ZERO), Pruned),
-            ("the last header", 1, Some(ANN), end(0, 50, LAST), Pruned),
-            ("the other side of a fork", 1, Some(ANN), end(0, 50, Digest::ZERO), Undone),
-            ("a lost epoch", 1, Some(ANN), end(0, 51, LAST), Undone),
-            ("two restarts ago", 2, Some(ANN), end(0, 51, LAST), Pruned),
+            ("the other side of a fork", 1, Some(ANN), end(0, 500, Digest::ZERO), Undone),
+            ("a lost epoch", 1, Some(ANN), end(0, 501, LAST), Undone),
+            ("lost two restarts ago", 2, Some(ANN), end(0, 501, LAST), Undone),
         ];
         for (case, restarts, account, text, kind) in cases {
             let parsed = Cursor::parse(&after_restarts(restarts), account.as_ref(), "after", &text);
             assert_eq!(parsed.unwrap_err().kind, kind, "{case}");
+        }
+        for kept in [end(0, 499, Digest::ZERO), end(0, 500, LAST), end(1, 500, LAST)] {
+            Cursor::parse(&after_restarts(2), Some(&ANN), "after", &kept).unwrap();
         }
     }
 }

@@ -2,9 +2,11 @@
 //! page by page.
 //!
 //! Each epoch is a list of *rows*, one for each payment, credit, void slot, operation and event. A
-//! page can end within an epoch, so its [`Cursor`] counts the rows that have been read there.
+//! page can end within an epoch, so its [`Cursor`] counts the rows that have been read there. After
+//! the last epoch of a shard whose network was restarted, the reply has a cursor for each
+//! successor.
 
-use super::cursor::{self, Cursor, Position};
+use super::cursor::{Cursor, Position};
 use crate::context;
 use crate::getters::{self, LineId};
 use crate::node::{self, Node};
@@ -12,6 +14,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{EpochRows, EpochsQuery};
 use smt_archive::rows::{Row, rows};
 use smt_archive::{ArchiveError, Span};
+use smt_replica::lineage::Generation;
 use smt_replica::past::Past;
 use smt_types::{Epoch, Genesis, ShardAddress};
 
@@ -27,7 +30,17 @@ const EPOCHS_MAX: usize = 256;
 /// Returns the shard that has to answer a request. Any shard can give the first cursors.
 pub(crate) fn shard_of(node: &Node, params: &EpochsQuery) -> Result<ShardAddress, RpcError> {
     match (&params.cursor, &params.shard) {
-        (Some(text), _) => Ok(Cursor::parse(&node.view.genesis, None, "cursor", text)?.shard),
+        (Some(text), _) => {
+            // If a restart has split the cursor's shard, each successor has its history.
+            let (named, own) =
+                (Cursor::parse(&node.view.genesis, None, "cursor", text)?.shard, node.id().shard);
+            let mut others = named.shards(node.level());
+            Ok(if own.prefix(named.level()) == Some(named) {
+                own
+            } else {
+                others.next().unwrap_or(named)
+            })
+        }
         (None, Some(shard)) => node.shard(shard),
         (None, None) => Ok(node.id().shard),
     }
@@ -39,60 +52,73 @@ pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<Epoch
     let start = match (&params.cursor, params.epoch) {
         (Some(text), _) => Cursor::parse(&node.view.genesis, None, "cursor", text)?,
         (None, Some(epoch)) => cursor_before(node, Epoch(epoch.0)).await?,
-        (None, None) => return first_cursors(node),
+        (None, None) => return Ok(first_cursors(node, 0, ShardAddress::ROOT)),
     };
-    start.check_header(node).await?;
     let (first, skip) = match start.position {
         end if end == Position::end_of(end.epoch) => (end.epoch.saturating_add(1), 0),
         Position { epoch, place: (_, read) } => (epoch, read),
     };
-    let Ok(last) = tokio::time::timeout_at(context::deadline(), until_certified(node, first)).await
-    else {
-        node.check_fresh()?;
-        return Ok(EpochRows { next: vec![start.to_string()], ..EpochRows::default() });
-    };
-    // The cursor may have been ahead of this node at the first check.
+    let generation = node.handle.lineage.generation(start.generation);
+    if generation.shard != start.shard {
+        return Err(RpcError::new(ErrorKind::InvalidParams, "`cursor` is of another shard"));
+    }
     start.check_header(node).await?;
-    let (handle, genesis) = (node.handle.clone(), node.view.genesis.clone());
+    let last = match generation.last_epoch() {
+        Some(last) if first > last => {
+            return Ok(first_cursors(node, start.generation.saturating_add(1), start.shard));
+        }
+        Some(last) => last,
+        None => {
+            let certified = until_certified(node, first);
+            let Ok(last) = tokio::time::timeout_at(context::deadline(), certified).await else {
+                node.check_fresh()?;
+                return Ok(EpochRows { next: vec![start.to_string()], ..EpochRows::default() });
+            };
+            // The cursor may have been ahead of this node at the first check.
+            start.check_header(node).await?;
+            last
+        }
+    };
+    let past = generation.past.clone().ok_or_else(|| lacks(node, generation, first))?;
+    let genesis = past.genesis().unwrap_or(&node.view.genesis).clone();
     // Read on a getter thread, in a separate queue for reads of whole epochs.
-    let page = getters::run(LineId::Epochs, move || {
-        read(&handle.past, &genesis, Span { first, last }, skip)
-    })
-    .await?;
-    page.map_err(|error| match error {
-        ArchiveError::Missing(_) => lacks(node, first),
+    let page =
+        getters::run(LineId::Epochs, move || read(&past, &genesis, Span { first, last }, skip));
+    page.await?.map_err(|error| match error {
+        ArchiveError::Missing(_) => lacks(node, generation, first),
         other => node::archive_error(other),
     })
 }
 
-/// Returns a page without rows, with the cursor at which each shard was founded.
-fn first_cursors(node: &Node) -> Result<EpochRows, RpcError> {
-    let genesis = &node.view.genesis;
-    if genesis.predecessor.is_some() {
-        return Err(cursor::before_restart());
-    }
-    let first = node.view.network.genesis_headers.iter().map(|header| {
-        Cursor::new(genesis, header.shard, None, Position::end_of(0), header.digest()).to_string()
+/// Returns a page without rows, with the first cursor of each shard within `triangle` that the
+/// network had after this number of restarts.
+fn first_cursors(node: &Node, generation: usize, triangle: ShardAddress) -> EpochRows {
+    let own = node.handle.lineage.generation(generation);
+    let first = triangle.shards(own.shard.level()).map(|shard| {
+        Cursor::new(generation, shard, None, Position::end_of(0), own.genesis_hash).to_string()
     });
-    Ok(EpochRows { next: first.collect(), ..EpochRows::default() })
+    EpochRows { next: first.collect(), ..EpochRows::default() }
 }
 
 /// Returns the cursor from which this shard's rows begin with `epoch`.
 async fn cursor_before(node: &Node, epoch: Epoch) -> Result<Cursor, RpcError> {
-    let position = Position::before(epoch);
+    let position = Position::before(epoch.0);
     if position.epoch > node.handle.past.newest() {
         let text = format!("the shard is still two or more epochs before epoch {epoch}");
         return Err(RpcError::new(ErrorKind::NotYet, text));
     }
-    let header =
-        node.read_headers(position.epoch, move |past| past.digest_of(position.epoch)).await?;
-    let header = header.ok_or_else(|| lacks(node, epoch.0))?;
-    Ok(Cursor::new(&node.view.genesis, node.id().shard, None, position, header))
+    let (current, running) = (node.handle.lineage.current(), node.running(Epoch(position.epoch)));
+    let header = node.read_headers(running, move |all| all.current().digest_of(position.epoch));
+    let header = header.await?.ok_or_else(|| lacks(node, current, epoch.0))?;
+    Ok(Cursor::new(current.number, current.shard, None, position, header))
 }
 
-fn lacks(node: &Node, epoch: u64) -> RpcError {
-    let first = first_readable(&node.handle.past);
-    node::pruned(&format!("this node does not have epoch {epoch}"), first)
+fn lacks(node: &Node, generation: &Generation, epoch: u64) -> RpcError {
+    let text = format!("this node does not have epoch {epoch}");
+    match generation.last_epoch() {
+        Some(_) => node.pruned_before(&text, 0),
+        None => node::pruned(&text, first_readable(&node.handle.past)),
+    }
 }
 
 /// Returns the first epoch of the newest gapless run of epochs that this node can serve.
@@ -139,7 +165,8 @@ fn read(
         };
         let header = &decided.cut.header;
         let next_at = |position| {
-            vec![Cursor::new(genesis, header.shard, None, position, header.digest()).to_string()]
+            let generation = genesis.ancestors().len();
+            vec![Cursor::new(generation, header.shard, None, position, header.digest()).to_string()]
         };
         for row in rows(&decided, genesis, usize::try_from(skip).unwrap_or(usize::MAX)) {
             if bytes >= PAGE_BYTES {

@@ -3,12 +3,13 @@
 //!
 //! Each *entry* of a history is one payment. Its [`Position`] consists of the epoch, the direction
 //! (outgoing first) and a number. In the store, its key is the account's address and that position.
+//! Elsewhere in this file, epochs are running numbers, so a page crosses restarts like any epoch.
 //!
 //! A history is *whole* if it reaches back to the network's founding. A client never gets to the
 //! beginning of any other without the error `pruned`, unless it has asked for a part.
 
 use super::accounts::Accounts;
-use super::cursor::{self, Cursor, Position};
+use super::cursor::{Cursor, Position};
 use crate::getters::{self, LineId};
 use crate::node::{self, Node, store_error};
 use smt_api::convert::address_text;
@@ -20,9 +21,9 @@ use smt_archive::Span;
 use smt_archive::rows::time_text;
 use smt_consensus::stored;
 use smt_replica::history::{self, HistoryEntry, HistoryReader};
-use smt_replica::past::Past;
+use smt_replica::lineage::{Generation, Lineage};
 use smt_store::{Column, KeyRange, Order};
-use smt_types::{Address, Epoch};
+use smt_types::{Address, Epoch, SnapshotHeader};
 
 /// The number of archive records after which a page ends early. Reading that many takes a few
 /// tenths of a second.
@@ -78,26 +79,28 @@ impl Page {
 
 impl Query {
     /// Reads the page from the archived epochs of `span`.
-    fn read_archive(&self, past: &Past, span: Span) -> Result<Page, RpcError> {
+    fn read_archive(&self, lineage: &Lineage, span: Span) -> Result<Page, RpcError> {
         let span = span.within(Span { first: self.after.epoch, last: self.before.epoch });
         // Ask for one more epoch than the limit, because the cursor's own epoch may have no entries
         // left.
         let (mut page, mut records, epochs_max) =
             (Page::default(), 0u64, self.limit.saturating_add(1));
         // The archive's index lists the epochs in which the account has paid or was paid.
-        let epochs = past.epochs_of(&self.address, span, self.order, epochs_max);
+        let epochs = lineage.epochs_of(&self.address, span, self.order, epochs_max);
         for (epoch, count) in epochs.map_err(store_error)?.into_iter().zip(1..) {
-            let decided = past.read(epoch).map_err(node::archive_error)?;
+            let decided = lineage.read(epoch).map_err(node::archive_error)?;
             let mut entries: Vec<_> = history::archived(&decided, &self.address)
                 .into_iter()
-                .filter_map(|(key, entry)| Some((Position::at_end_of(&key)?, entry)))
+                .filter_map(|(key, entry)| {
+                    Some((Position { epoch, ..Position::at_end_of(&key)? }, entry))
+                })
                 .filter(|(position, _)| self.after < *position && *position < self.before)
                 .collect();
             let end = match self.order {
                 Order::Ascending => Position::end_of(epoch),
                 Order::Descending => {
                     entries.reverse();
-                    Position::before(Epoch(epoch))
+                    Position::before(epoch)
                 }
             };
             records = records.saturating_add(decided.transactions.root().count.into());
@@ -124,6 +127,7 @@ impl Accounts {
         // Serve only epochs that the index thread has finished. A later epoch's entries may be
         // partly written, and a polling client would move its cursor past the missing entries.
         let newest = self.until_indexed().await?.0.min(self.node.handle.past.newest());
+        let (lineage, newest) = (&self.node.handle.lineage, self.node.running(Epoch(newest)));
         let (start, end) =
             (self.start_of(&params, &address, newest).await?, Position::end_of(newest));
         let (order, after, before) = match start {
@@ -145,12 +149,12 @@ impl Accounts {
         let query = Query { address, after, before, order, limit };
         let (recent, stored_from) = tokio::task::block_in_place(|| self.read_store(&query))?;
         // This is the epoch from which the archive and the store together have no gap.
-        let first = self.node.handle.past.first_complete(stored_from).max(Epoch(1));
+        let first = lineage.first_complete(stored_from);
         let is_whole = self.check_reach(start, address, first).await?;
-        let older = Span { first: first.0, last: stored_from.0.saturating_sub(1) };
+        let older = Span { first, last: self.node.running(Epoch(stored_from.0.saturating_sub(1))) };
         let page = self.add_archive(query, recent, older).await?;
         // An operator may have pruned the archive meanwhile, and its index would then list less.
-        if self.node.handle.past.first_complete(stored_from) > first {
+        if lineage.first_complete(stored_from) > first {
             return Err(just_pruned());
         }
         let (next, is_oldest) = match order {
@@ -160,7 +164,7 @@ impl Accounts {
                 (page.stop.or((!is_whole).then(|| Position::before(first))), page.stop.is_none())
             }
         };
-        let first_epoch = (is_oldest && !is_whole).then_some(Decimal(first.0));
+        let first_epoch = (is_oldest && !is_whole).then_some(Decimal(first));
         Ok(schema::History { first_epoch, ..self.for_client(address, page.entries, next).await? })
     }
 
@@ -190,7 +194,7 @@ impl Accounts {
         text: &str,
     ) -> Result<Position, RpcError> {
         let cursor = Cursor::parse(&self.node.view.genesis, Some(address), name, text)?;
-        cursor.check_header(&self.node).await.map(|()| cursor.position)
+        cursor.check_header(&self.node).await.map(|()| cursor.running(&self.node))
     }
 
     /// Returns whether the history is whole, given that this node has the epochs from `first` on.
@@ -199,9 +203,9 @@ impl Accounts {
         &self,
         start: Start,
         address: Address,
-        first: Epoch,
+        first: u64,
     ) -> Result<bool, RpcError> {
-        if first == Epoch(1) && self.node.view.genesis.predecessor.is_none() {
+        if first == 1 {
             return Ok(true);
         }
         // A key's account is never deleted, so a key without one has never had an entry.
@@ -217,10 +221,9 @@ impl Accounts {
             Start::Founding => true,
             Start::Newest | Start::Oldest => false,
         };
-        match first {
-            _ if !needs_earlier => Ok(false),
-            Epoch(1) => Err(cursor::before_restart()),
-            _ => Err(node::pruned("this account may have older entries", first)),
+        match needs_earlier {
+            true => Err(self.node.pruned_before("this account may have older entries", first)),
+            false => Ok(false),
         }
     }
 
@@ -230,12 +233,14 @@ impl Accounts {
         self.first_in_store().max(self.node.handle.past.first_complete(thinned))
     }
 
-    /// Reads the page from the store. Also returns the first epoch that the store covers; older
-    /// ones must come from the archive.
+    /// Reads the page from the store. Also returns this network's first epoch that the store
+    /// covers; older ones must come from the archive.
     fn read_store(&self, query: &Query) -> Result<(Page, Epoch), RpcError> {
         let key = |position: Position| [&query.address.0[..], &position.to_bytes()].concat();
-        let after = query.after.max(Position::before(self.first_with_headers()));
-        let range = KeyRange::all().after(&key(after)).before(&key(query.before));
+        let offset = self.node.running(Epoch(0));
+        let own = |at: Position| Position { epoch: at.epoch.saturating_sub(offset), ..at };
+        let after = own(query.after).max(Position::before(self.first_with_headers().0));
+        let range = KeyRange::all().after(&key(after)).before(&key(own(query.before).max(after)));
         let store = self.node.handle.store();
         let rows =
             store.scan(Column::History, &range, query.order, query.limit).map_err(store_error)?;
@@ -249,7 +254,9 @@ impl Accounts {
         // read. Any other entry has to be there.
         let first = self.first_with_headers();
         let kept = entries.into_iter().filter(|(position, _)| position.epoch >= first.0);
-        let entries = kept.map(|(position, entry)| Some((position, entry?))).collect::<Option<_>>();
+        let entries = kept
+            .map(|(position, entry)| Some((position.shifted(offset), entry?)))
+            .collect::<Option<_>>();
         let text = "this node's store lacks a payment of that history; use another endpoint";
         let entries = entries.ok_or_else(|| RpcError::new(ErrorKind::Internal, text))?;
         let last = rows.last().filter(|_| rows.len() == query.limit);
@@ -258,9 +265,9 @@ impl Accounts {
         // and an ascending page stops no earlier than their end.
         let stop = match query.order {
             Order::Descending => stop.filter(|stop| stop.epoch >= first.0),
-            Order::Ascending => stop.map(|stop| stop.max(Position::before(first))),
+            Order::Ascending => stop.map(|stop| stop.max(Position::before(first.0))),
         };
-        Ok((Page { entries, stop }, first))
+        Ok((Page { entries, stop: stop.map(|stop| stop.shifted(offset)) }, first))
     }
 
     /// Completes `recent`, a page read from the store, with entries of the epochs in `older`, which
@@ -275,8 +282,8 @@ impl Accounts {
         let taken = if is_descending { recent.entries.len() } else { 0 };
         let rest = Query { limit: query.limit.saturating_sub(taken), ..query };
         let handle = self.node.handle.clone();
-        let old =
-            getters::run(LineId::Archive, move || rest.read_archive(&handle.past, older)).await??;
+        let old = getters::run(LineId::Archive, move || rest.read_archive(&handle.lineage, older))
+            .await??;
         Ok(if is_descending {
             recent.followed_by(old, query.limit)
         } else {
@@ -294,22 +301,26 @@ impl Accounts {
         let positions = entries.iter().map(|(position, _)| *position).chain(next);
         let oldest = positions.map(|position| position.epoch).min().unwrap_or(u64::MAX);
         let (node, proven) = (self.node.clone(), self.proofs.proven_epoch());
-        let convert = move |past: &Past| {
-            let genesis = &node.view.genesis;
-            let cursor = |position, header| {
-                Cursor::new(genesis, node.id().shard, Some(&address), position, header).to_string()
+        let convert = move |lineage: &Lineage| {
+            let cursor = |position: Position, digest| {
+                let (of, epoch) = lineage.locate(position.epoch);
+                let position = Position { epoch, ..position };
+                Cursor::new(of.number, of.shard, Some(&address), position, digest).to_string()
             };
             let mut listed = Vec::new();
             for of_epoch in entries.chunk_by(|(one, _), (other, _)| one.epoch == other.epoch) {
-                let header = past.header(of_epoch.first()?.0.epoch)?;
-                listed.extend(of_epoch.iter().map(|(position, entry)| schema::HistoryEntry {
-                    time: time_text(header.dense.time_us),
-                    cursor: cursor(*position, header.digest()),
-                    ..describe(&node, proven, entry.clone())
+                let running = of_epoch.first()?.0.epoch;
+                let (header, (generation, _)) = (lineage.header(running)?, lineage.locate(running));
+                let digest = header.digest();
+                listed.extend(of_epoch.iter().cloned().map(|(position, entry)| {
+                    describe(&node, generation, &header, proven, entry, cursor(position, digest))
                 }));
             }
             let next = match next {
-                Some(next) => Some(cursor(next, past.digest_of(next.epoch)?)),
+                Some(next) => {
+                    let (generation, epoch) = lineage.locate(next.epoch);
+                    Some(cursor(next, generation.digest_of(epoch)?))
+                }
                 None => None,
             };
             Some(schema::History { entries: listed, next, first_epoch: None })
@@ -318,12 +329,20 @@ impl Accounts {
     }
 }
 
-/// Converts an entry to its API type, without its date and cursor. Adds the fee, and the payment's
+/// Converts an entry of the epoch of `header` to its API type. Adds the fee, and the payment's
 /// stage: `proven` up to the epoch `proven`, which a global proof covers, and otherwise
 /// `snapshotted` (in a cut) for an outgoing payment or `credited` for an incoming payment.
-fn describe(node: &Node, proven: Option<Epoch>, entry: HistoryEntry) -> schema::HistoryEntry {
-    let fee = node.view.genesis.limits.prices.map(|prices| Decimal(prices.fee.0));
+fn describe(
+    node: &Node,
+    generation: &Generation,
+    header: &SnapshotHeader,
+    proven: Option<Epoch>,
+    entry: HistoryEntry,
+    cursor: String,
+) -> schema::HistoryEntry {
+    let (fee, is_old) = (Decimal(generation.fee.0), generation.last_epoch().is_some());
     let stage = match entry.out {
+        _ if is_old => Stage::Credited,
         _ if proven >= Some(entry.epoch) => Stage::Proven,
         true => Stage::Snapshotted,
         false => Stage::Credited,
@@ -334,7 +353,7 @@ fn describe(node: &Node, proven: Option<Epoch>, entry: HistoryEntry) -> schema::
         counterparty: address_text(&entry.counterparty, node.view.hrp()),
         amount: Decimal(entry.amount.0),
         // A `returned` entry is an object's reply that gives money back, and has no fee.
-        fee: fee.filter(|_| entry.out && !entry.returned),
+        fee: (fee.0 > 0 && entry.out && !entry.returned && !entry.adjusted).then_some(fee),
         seq: Decimal(entry.seq.0),
         stage,
         memo: HexBytes(entry.memo),
@@ -344,9 +363,11 @@ fn describe(node: &Node, proven: Option<Epoch>, entry: HistoryEntry) -> schema::
             .map(|(kind, text)| schema::Refusal { kind: kind.into(), text: text.into() }),
         // A `collected` entry is the sum of a cut's fees, paid to the fee account.
         collected: entry.collected.then_some(true),
+        adjusted: entry.adjusted.then_some(true),
+        network: is_old.then_some(header.network.0),
         epoch: Some(Decimal(entry.epoch.0)),
-        time: String::new(),
-        cursor: String::new(),
+        time: time_text(header.dense.time_us),
+        cursor,
     }
 }
 

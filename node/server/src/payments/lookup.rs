@@ -326,10 +326,13 @@ impl Lookup {
         if let Some(found) = found {
             return Ok(found);
         }
-        let Some((epoch, Record::Payment(signed))) = self.node.archived(id.0).await? else {
+        let Some((Record::Payment(signed), epoch, is_old)) = self.node.archived(id.0).await? else {
             return Err(self.node.unknown(id));
         };
-        let stage = if self.proofs.proven_epoch() >= Some(epoch) {
+        // A restart delivers all credits.
+        let stage = if is_old {
+            Stage::Credited
+        } else if self.proofs.proven_epoch() >= Some(epoch) {
             Stage::Proven
         } else {
             Stage::Snapshotted

@@ -77,9 +77,18 @@ impl Records {
     ) -> Result<schema::ReceiptReply, RpcError> {
         if let Some(text) = &params.cursor {
             let address = self.node.address(&params.address)?;
-            let first = self.node.first_kept();
-            if self.accounts.position_of(&address, "cursor", text).await?.epoch < first.0 {
-                return Err(node::pruned("the entry was deleted here", first));
+            let running = self.accounts.position_of(&address, "cursor", text).await?.epoch;
+            let first = self.node.handle.lineage.first_complete(self.node.first_in_store());
+            if running < first {
+                return Err(self.node.pruned_before("the entry was deleted here", first));
+            }
+            // Before a split, a payer of another shard may have shared this one. The entry is then
+            // a signed payment.
+            let is_money = |record: &Record| !matches!(record, Record::Operation(_));
+            if running <= self.node.running(Epoch(0))
+                && let Some(old) = self.node.archived_receipt(Digest(params.id.0), is_money).await?
+            {
+                return Ok(schema::ReceiptReply { receipt: HexBytes(old.to_bytes()) });
             }
         }
         let receipt = match self.accounts.credited_epoch(&params.id.into()).await {
@@ -171,8 +180,12 @@ impl Records {
 
     /// Proves the record of an archived receipt against the newest certified header, because
     /// clients refuse an object's reply under the header of a closed committee. Returns `None` if
-    /// the receipt's committee still serves, or if the store lacks the history's old nodes.
+    /// the receipt is from before a restart, if its committee still serves, or if the store lacks
+    /// the history's old nodes.
     async fn under_open_committee(&self, archived: &HistoryReceipt) -> Option<HistoryReceipt> {
+        if archived.header.network != self.node.view.genesis.network {
+            return None;
+        }
         self.node.view.roster.of(archived.header.shard)?.hand_over_after(archived.header.epoch)?;
         let (certified, parts) =
             self.node.at_certified(|replica| Some(replica.ledger().parts())).await.ok()?;

@@ -14,9 +14,10 @@ use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::Ledger as _;
 use smt_consensus::requests::Spent;
 use smt_types::payment::Intent;
-use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, Record};
+use smt_types::proof::{Authority, HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, Record};
 use smt_types::{
-    Address, Canonical as _, Committee, Payment, PaymentId, RealChecker, Receipt, RequestId,
+    Address, Canonical as _, Committee, Genesis, Payment, PaymentId, RealChecker, Receipt,
+    RequestId,
 };
 
 /// The total size of receipts, in bytes, beyond which a reply leaves further ones out. So the reply
@@ -68,11 +69,13 @@ async fn status_of(
 ) -> Result<RequestStatus, RpcError> {
     let is_gone = |kind| matches!(kind, ErrorKind::Pruned | ErrorKind::UnknownTransaction);
     if receipt.as_ref().is_err_and(|error| is_gone(error.kind)) {
+        let was_indexing = node.handle.lineage.is_indexing();
         let archived = node.archived_receipt(id.0, |record| matches!(record, Record::Payment(_)));
         return Ok(match &archived.await? {
             Some(whole @ HistoryReceipt { record: Record::Payment(signed), .. }) => {
                 proven(&signed.payment, whole.to_bytes())
             }
+            _ if was_indexing => unproven(RequestState::Pending, Some(id)),
             _ => unproven(RequestState::TooOld, Some(id)),
         });
     }
@@ -108,7 +111,8 @@ pub(crate) async fn ask_others(
             let said = || replies.iter().filter_map(|reply| reply.requests.get(at));
             let count = |state| said().filter(|other| other.state == state).count();
             let mut receipts = said().filter_map(|other| other.receipt.as_ref());
-            if let Some(proof) = receipts.find_map(|one| verified(one, committee, &payer, id.0)) {
+            let verify = |one| verified(one, &node.view.genesis, committee, &payer, id.0);
+            if let Some(proof) = receipts.find_map(verify) {
                 *status = proof;
             } else if count(RequestState::Pending) > committee.liars() {
                 status.state = RequestState::Pending;
@@ -123,15 +127,18 @@ pub(crate) async fn ask_others(
 /// Returns the status that a receipt from another replica proves for a payer's request id, if any.
 fn verified(
     receipt: &HexBytes,
-    genesis: &Committee,
+    genesis: &Genesis,
+    first: &Committee,
     payer: &Address,
     id: RequestId,
 ) -> Option<RequestStatus> {
     let (bytes, max) = (&receipt.0, MAX_HISTORY_RECEIPT_BYTES);
     let shown = if HistoryReceipt::is_one(bytes) {
-        HistoryReceipt::from_bytes(bytes, max).ok()?.verify_payment(genesis, &RealChecker).ok()?
+        let receipt = HistoryReceipt::from_bytes(bytes, max).ok()?;
+        let old = genesis.ancestor(receipt.header.network);
+        receipt.verify_payment(old.map_or(first.into(), Authority::Ancestor), &RealChecker).ok()?
     } else {
-        Receipt::from_bytes(bytes, max).ok()?.verify(genesis, &RealChecker).ok()?
+        Receipt::from_bytes(bytes, max).ok()?.verify(first, &RealChecker).ok()?
     };
     let payment = &shown.payment().payment;
     (payment.request == id && payment.payer.address() == *payer)

@@ -96,6 +96,9 @@ impl Gateway {
     /// reach `wait` or the deadline passes. Only the payee's shard knows when a payment is
     /// `credited`, so the caller must ask that shard about this stage.
     pub(super) async fn submit(&self, payments: Vec<Submission>, wait: WaitFor) -> Vec<Outcome> {
+        if let Err(ended) = self.node.check_not_ended() {
+            return vec![Err(ended); payments.len()];
+        }
         let ids_and_slots: Vec<(PaymentId, Slot)> =
             payments.iter().map(|p| (p.id(), p.slot())).collect();
         let wanted = if wait == WaitFor::Credited { Stage::Snapshotted } else { stage_of(wait) };

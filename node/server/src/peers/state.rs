@@ -155,7 +155,7 @@ async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer
         // The peer wants an archive file with epochs of `span`, or its rest from `offset` on.
         // `Gone` tells it that this node has no such file.
         Ask::Segment(span, offset) => Some(
-            block_in_place(|| handle.past.serve(span, offset))
+            block_in_place(|| handle.lineage.serve(span, offset))
                 .map_or(Answer::Gone, |(bytes, rest)| Answer::Segment(bytes, rest)),
         ),
         // All other requests belong to state sync.

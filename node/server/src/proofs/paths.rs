@@ -156,7 +156,7 @@ impl Paths {
             (replica.joined(disk, &id), replica.ledger().parts_at(proven))
         });
         let (joined, parts) = asked.await?;
-        if joined.is_none() && self.node.handle.past.may_have(&id.0) {
+        if joined.is_none() && self.node.handle.lineage.may_have(&id.0) {
             let text = "this payment is only in the archive, which proves it with `smt_getReceipt`";
             return Err(node::pruned(text, self.node.first_in_store()));
         }

@@ -320,9 +320,10 @@ impl ProofStore {
         let names_known_committee = header.is_of(succession.at(epoch));
         // A *closing* header is the last one of its committee. If we know a hand-over for this
         // epoch, the header must equal the closing header in that hand-over. If we know none, it
-        // must not be a closing header.
+        // must not be a closing header, unless the shard has ended with it.
+        let hands_over = header.is_closing() && !header.is_end();
         let agrees_on_closing =
-            last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header);
+            last.filter(|last| last.epoch == epoch) == hands_over.then_some(header);
         if names_known_committee && agrees_on_closing {
             return Ok(());
         }

@@ -136,6 +136,8 @@ impl HealthInputs {
         // take this shard's nodes out of service. The first problem, `broken`, is a fork of another
         // shard.
         note(Readiness::Ready, status.broken.clone());
+        let why = "the shard has ended for a restart, and serves only reads";
+        note(Readiness::Ready, self.pulse.has_ended.then(|| why.to_owned()));
         for shard in &status.unmatched {
             let why = format!(
                 "the channel to shard {shard} is unmatched: this node's partner there has consumed \

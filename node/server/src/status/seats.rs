@@ -8,18 +8,24 @@
 
 use crate::node::{Node, store_error};
 use crate::signing;
-use smt_api::error::RpcError;
+use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, Change, OwnApproval, Seat, SeatCandidate, Seats};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
+use smt_base::output::chain;
 use smt_consensus::Replica;
 use smt_ledger::ShardLedger;
 use smt_replica::seat::SeatService;
+use smt_replica::start;
+use smt_store::StoreContext;
 use smt_store::{Column, KeyRange, Order};
 use smt_types::evidence::Evidence;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+/// The cache with which a copy of the store is opened once, in bytes.
+const COPY_CACHE_BYTES: usize = 16 << 20;
 
 /// Reports on the committee of this node's shard.
 pub(crate) struct Committee {
@@ -28,6 +34,20 @@ pub(crate) struct Committee {
 }
 
 impl Committee {
+    /// Serves `admin_copyStore`.
+    pub(crate) async fn copy_store(
+        &self,
+        _: schema::Empty,
+    ) -> Result<schema::StoreCopied, RpcError> {
+        let (handle, identity) =
+            (&self.node.handle, start::identity(self.node.view.genesis_hash, self.node.id()));
+        let context = StoreContext::new(COPY_CACHE_BYTES, COPY_CACHE_BYTES / 2);
+        tokio::task::block_in_place(|| handle.store().copy(&context, &identity).map(drop))
+            .map_err(|error| RpcError::new(ErrorKind::Internal, chain(&error)))?;
+        let archive = handle.archive_dir.as_ref().and_then(|dir| std::path::absolute(dir).ok());
+        Ok(schema::StoreCopied { archive: archive.map(|dir| dir.display().to_string()) })
+    }
+
     /// Lists the committee's seats and the pending changes. A seat's operator is named only while
     /// the seat has its original keys, because the names date from genesis.
     pub(crate) async fn get_seats(&self, _: schema::Empty) -> Result<Seats, RpcError> {
@@ -53,6 +73,7 @@ impl Committee {
                 shard: committee.shard().into(),
                 epoch: Decimal(replica.decided().0),
                 since: Decimal(committee.since().0),
+                ended: replica.has_ended(),
                 rules: replica.rules().0,
                 rules_known: Rules::NEWEST.0,
                 budgets: replica.budgets().into(),
@@ -150,7 +171,7 @@ fn describe_seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &Rep
 
 /// Converts a change of keys, rules or budgets to its RPC type.
 fn change(change: &Reconfiguration) -> Change {
-    let nothing = Change { replica: None, key: None, rules: None, budgets: None };
+    let nothing = Change { replica: None, key: None, rules: None, budgets: None, end: None };
     match change {
         Reconfiguration::Seat(change) => Change {
             replica: Some(change.seat.0),
@@ -159,5 +180,6 @@ fn change(change: &Reconfiguration) -> Change {
         },
         Reconfiguration::Rules(rules) => Change { rules: Some(rules.0), ..nothing },
         Reconfiguration::Budgets(budgets) => Change { budgets: Some((*budgets).into()), ..nothing },
+        Reconfiguration::End(plan) => Change { end: Some((*plan).into()), ..nothing },
     }
 }

@@ -1,5 +1,5 @@
 //! Adds and withdraws an operator's approval of new keys, rules or budgets, for the commands
-//! `seat`, `rules` and `budgets`.
+//! `seat`, `rules`, `budgets` and `restart`.
 //!
 //! An approval is a file in the state directory of the operator's own running replica. This module
 //! writes or deletes that file, and then polls the replica until it has noticed.
@@ -8,12 +8,14 @@ use super::shard::{Shard, is_named};
 use anyhow::{Context as _, bail, ensure};
 use smt_api::admin::Admin;
 use smt_api::client::Client;
+use smt_api::methods::CopyStore;
+use smt_api::schema::Empty;
 use smt_genesis::limits::explain_bounds;
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Approval, Approvals};
 use smt_types::seat::MAX_APPROVALS;
-use smt_types::{Budgets, Epoch, Genesis, Reconfiguration};
-use std::path::Path;
+use smt_types::{Budgets, Digest, Epoch, Genesis, Reconfiguration};
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// How long an approval stays valid, in milliseconds (one day).
@@ -26,7 +28,8 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A running replica and its state directory.
-pub(super) struct OwnNode {
+pub(crate) struct OwnNode {
+    state: PathBuf,
     client: Client,
     folder: Approvals,
     /// The node's view of its shard when the command began.
@@ -36,19 +39,57 @@ pub(super) struct OwnNode {
 impl OwnNode {
     /// Connects to the node whose state directory is `state`. Fails if that node has no seat.
     pub(super) fn find(state: &Path) -> anyhow::Result<OwnNode> {
-        let client = Client::new(Admin::read(state)?.rpc.parse()?);
+        let node = OwnNode::connect(state)?;
+        ensure!(node.has_seat(), "the node of {} has no seat, and so no say", state.display());
+        Ok(node)
+    }
+
+    /// Connects to the node whose state directory is `state`.
+    pub(crate) fn connect(state: &Path) -> anyhow::Result<OwnNode> {
+        let admin = Admin::read(state)?;
+        let client = Client::new(admin.rpc.parse()?).with_token(&admin.token);
         let shard = Shard::ask(&client)?;
+        Ok(OwnNode { state: state.to_owned(), client, folder: Approvals::of(state), shard })
+    }
+
+    pub(crate) fn state(&self) -> &Path {
+        &self.state
+    }
+
+    pub(crate) fn genesis_hash(&self) -> Digest {
+        Digest(self.shard.info.genesis_hash.0)
+    }
+
+    pub(crate) fn has_seat(&self) -> bool {
+        self.shard.own().is_some()
+    }
+
+    pub(crate) fn has_ended(&self) -> bool {
+        self.shard.seats.ended
+    }
+
+    /// Lets the node copy its store. Returns the directory of its archive, if it has one.
+    pub(crate) fn copy_store(&self) -> anyhow::Result<Option<PathBuf>> {
+        Ok(self.client.call::<CopyStore>(&Empty {})?.archive.map(PathBuf::from))
+    }
+
+    /// Describes what the end `name` is waiting for. Returns `None` once the shard has ended.
+    pub(crate) fn progress_to_end(&self, name: Name) -> anyhow::Result<Option<String>> {
+        let shard = self.wait(|_| true)?;
         ensure!(
-            shard.own().is_some(),
-            "the node of {} has no seat, and so no say",
-            state.display()
+            shard.is_decided(name) || shard.approval(name).is_some(),
+            "your approval in shard {} has lapsed or was withdrawn",
+            shard.info.shard
         );
-        Ok(OwnNode { client, folder: Approvals::of(state), shard })
+        let progress = shard.progress(name, None);
+        let first = progress.lines().next().unwrap_or_default();
+        Ok((!shard.seats.ended)
+            .then(|| format!("shard {} is waiting for {first}", shard.info.shard)))
     }
 
     /// Writes an approval and waits until the node has picked it up. Returns the message for the
     /// operator.
-    pub(super) fn approve(&self, change: Reconfiguration) -> anyhow::Result<String> {
+    pub(crate) fn approve(&self, change: Reconfiguration) -> anyhow::Result<String> {
         let name = Name::from(&change);
         let others =
             self.folder.read().iter().filter(|other| Name::from(&other.change) != name).count();
@@ -93,7 +134,7 @@ impl OwnNode {
     /// Deletes an approval, and waits until it can no longer count. The replica announces its
     /// approvals in its reports for cuts, so a report that it has already sent may still carry this
     /// one. Fails if the shard has decided on the change meanwhile.
-    pub(super) fn withdraw(&self, name: Name) -> anyhow::Result<String> {
+    pub(crate) fn withdraw(&self, name: Name) -> anyhow::Result<String> {
         let file = self.folder.file(name);
         let was_there =
             self.folder.remove(name).with_context(|| format!("deleting {}", file.display()))?;

@@ -30,7 +30,7 @@ fn fingerprint_of(key: Hex32) -> Fingerprint {
     Fingerprint::of(&key.0)
 }
 
-/// Returns the identifier of a change, or `None` if the change sets no key, rules or budgets.
+/// Returns the identifier of a change, or `None` if the change is of an unknown kind.
 fn name_of(change: &Change) -> Option<Name> {
     let (rules, budgets) = (change.rules.map(Rules), change.budgets.map(Budgets::from));
     change
@@ -38,6 +38,7 @@ fn name_of(change: &Change) -> Option<Name> {
         .map(|key| Name::Seat(fingerprint_of(key)))
         .or(rules.map(Name::Rules))
         .or(budgets.map(Name::Budgets))
+        .or(change.end.map(|plan| Name::End(fingerprint_of(plan))))
 }
 
 /// Describes in words whether a seat still signs.
@@ -96,6 +97,7 @@ impl Shard {
         let is_made = match name {
             Name::Seat(key) => self.seats.seats.iter().any(|seat| fingerprint_of(seat.key) == key),
             Name::Rules(rules) => rules.0 <= self.seats.rules,
+            Name::End(_) => self.seats.ended,
             Name::Budgets(new) => {
                 // Budgets are numbered in sequence, so a lower number has been superseded.
                 new == self.seats.budgets.into() || new.number < self.seats.budgets.number
@@ -208,6 +210,7 @@ impl Shard {
                      whose release does not know them will stop."
                 )
             }
+            Reconfiguration::End(_) => "The shard will never run again.".to_owned(),
             Reconfiguration::Budgets(_) => "Every replica and follower must keep up: 200 million \
                                             fuel a second can take a whole core.\nEach further \
                                             MiB a second can take 540 MiB more memory, and 85 GiB \
@@ -292,7 +295,7 @@ impl Shard {
     /// Describes the progress of a change: which approvals are missing, how far the candidate has
     /// caught up, and when this operator's approval expires. `replaced` is the seat that gets new
     /// keys, if any.
-    fn progress(&self, name: Name, replaced: Option<u8>) -> String {
+    pub(super) fn progress(&self, name: Name, replaced: Option<u8>) -> String {
         let title = replaced.map_or(name.to_string(), |replica| {
             format!("{name} for seat {}", self.seat_label(replica))
         });

@@ -27,6 +27,9 @@ use smt_wallet::send::{Sender, advice};
 use std::path::Path;
 use std::time::Duration;
 
+/// The kind of failure for a payment of a network that has been restarted since.
+const RESTARTED: &str = "restarted";
+
 /// The error kinds with which a node says that a payment's seq is settled.
 const SEQ_SETTLED: [&str; 3] =
     [ErrorKind::SeqUsed.word(), ErrorKind::SlotVoid.word(), ErrorKind::Pruned.word()];
@@ -100,6 +103,13 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
             let again = sign(flag);
             advice = format!("If that stays so, sign again with the same id: smt-node {again} …");
         }
+        if failure.kind == RESTARTED {
+            failure.message += &format!(
+                "\nThe same id cannot pay twice, so sign again: smt-node {} …",
+                sign("id")
+            );
+            return failure;
+        }
         Request::named(id).failed(failure, &advice)
     })
 }
@@ -107,6 +117,11 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
 /// Does the work of `submit`, whose failures it leaves without advice.
 fn deliver(context: &Context, flags: &Submit, signed: &SignedPayment) -> Result<Report, Failure> {
     let (network, payment) = (context.network(None)?, &signed.payment);
+    if network.genesis().ancestor(payment.network).is_some() {
+        let text = "the payment was signed before the network's restart. Give the signing machine \
+                    the new genesis with `smt-node network add`";
+        return Err(Failure::text(Exit::Unfinished, RESTARTED, text));
+    }
     if payment.network != network.id() {
         return Err(NetworkError::Number { found: network.id(), wanted: payment.network }.into());
     }

@@ -19,7 +19,7 @@ use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::payment::Intent;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, RanOperation, Record};
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
-use smt_types::{Address, Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
+use smt_types::{Address, Amount, Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
 use smt_wallet::IntoFailure;
 use smt_wallet::network::{self, Network};
 use smt_wallet::receipts;
@@ -85,12 +85,6 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
                 failure
                     .message
                     .push_str(". For an operation, or a payment of an object, add --at OBJECT");
-                if network.genesis().predecessor.is_some() {
-                    failure.message.push_str(
-                        ". This network was restarted: for a payment from before the restart, only \
-                         the old network's archive can make a receipt",
-                    );
-                }
             }
             failure
         });
@@ -145,8 +139,7 @@ fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Fa
 }
 
 /// Runs `receipt verify`: verifies a receipt file offline, against a genesis from a file or from
-/// the wallet. If the network has been restarted under a new genesis since the receipt was issued,
-/// also checks that the restart has kept the receipt's payment or operation.
+/// the wallet. A receipt from before a restart is first exchanged at a node.
 ///
 /// # Errors
 /// [`Failure`] with the reason.
@@ -164,12 +157,16 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
             "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
         )?),
     };
-    // `origin_of` finds the earlier network that issued the receipt, if it is from before a
-    // restart.
-    match restarted::origin_of(&bytes, &network, flags)? {
-        Some(origin) => origin.check_kept(verify_on(&origin.network, &bytes)?, flags),
-        None => verify_on(&network, &bytes),
+    let exchanged = restarted::exchange(&bytes, &network, flags)?;
+    let mut report = verify_on(&network, exchanged.as_ref().unwrap_or(&bytes))?;
+    if exchanged.is_some() {
+        report.human += "\nthe receipt is from before a restart, and a node has proven it anew \
+                         under the genesis above";
+        if flags.out.is_none() {
+            report.human += ". Add --out FILE to keep that proof, which verifies offline";
+        }
     }
+    write_out(flags.out.as_deref(), &exchanged.unwrap_or(bytes), report)
 }
 
 /// Verifies a receipt of either kind against `network`, and describes what the receipt proves.
@@ -282,18 +279,18 @@ fn verified_record(
         }
     };
     text.push(format!(
-        "in epoch {epoch} of shard {shard}; signed in epoch {}",
+        "in epoch {epoch} of shard {shard}; proven in epoch {}",
         receipt.header.epoch
     ));
     text.extend([
         format!("id {id}"),
-        format!("network {}, genesis {}", network.number(), network.hash()),
+        format!("network {}, genesis {}", receipt.header.network, network.hash()),
     ]);
     let common = json!({
         "id": id.to_hex(),
         "shard": shard.to_string(),
         "epoch": epoch.to_string(),
-        "network": network.number(),
+        "network": receipt.header.network.0,
         "genesis_hash": network.hash().to_hex(),
         "receipt": hex::encode(bytes),
     });
@@ -327,6 +324,9 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
                  ({kind})"
             )
         }
+        None if let Some(change) = credit.adjustment() => {
+            format!("had its balance changed by {change} in a restart of the network")
+        }
         None if payer == payee => format!("collected {amount} in fees"),
         None if credit.payee.is_object() => format!("sent {amount} to {payee}{}", memo_text(memo)),
         None => format!("paid {amount} to {payee}{}", memo_text(memo)),
@@ -344,7 +344,8 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
         "record": "credit",
         "payer": payer,
         "payee": payee,
-        "amount": amount.to_string(),
+        "amount": credit.adjustment().map_or(*amount, |_| Amount::ZERO).to_string(),
+        "adjustment": credit.adjustment().map(|change| change.to_string()),
         "seq": seq.to_string(),
         "memo": hex::encode(memo),
         "arrived": has_arrived,

@@ -143,6 +143,9 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
             Direction::Out => ('-', "to", &entry.counterparty.0),
             Direction::In => ('+', "from", &text),
         };
+        if entry.adjusted == Some(true) {
+            return format!("{sign}{} by a restart of the network  {}", entry.amount, entry.id);
+        }
         // The memo of a payment to an object can encode a method call. It has only the method's
         // number, so look the name up in the object's description.
         let call = read_call(&entry.memo.0).and_then(|(method, arguments)| {
@@ -177,8 +180,8 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     if let Some(next) = page.next.as_deref().map(one_line) {
         lines.push(match page.first_epoch {
             None => format!("more: --before {next}"),
-            Some(Decimal(1)) => {
-                "payments from before the network's restart are only in its old archive".into()
+            Some(_) if network.genesis().predecessor.is_some() => {
+                "this node lacks older payments, which a node with an archive has".into()
             }
             Some(first) => format!("this node has no payments from before epoch {first}"),
         });
@@ -226,6 +229,8 @@ fn unlisted_payments(
             returned: None,
             refusal: None,
             collected: None,
+            adjusted: None,
+            network: None,
             epoch: Some(Decimal(payment.epoch)),
         })
         .filter(|kept| page.entries.iter().all(|entry| entry.id != kept.id))

@@ -103,7 +103,7 @@ impl<'a> Sender<'a> {
         }
         // These errors are one endpoint's word, so let a repeat ask another endpoint.
         let mut errors = self.requests.iter().filter_map(|one| one.result.as_ref()?.as_ref().err());
-        if errors.any(|error| error.is(&["insufficient_funds", "too_old"])) {
+        if errors.any(|error| error.is(&["ended", "insufficient_funds", "too_old"])) {
             self.connection.leave_endpoint();
         }
     }
@@ -214,6 +214,7 @@ impl<'a> Sender<'a> {
                 Err(error) if error.is(&["too_old"]) && request.can_be_too_old() => {
                     request.fail_as_too_old();
                 }
+                Err(error) if error.is(&["ended"]) => request.result = Some(Err(error)),
                 Err(error) => outcome = outcome.and(Err(error)),
             }
         }
