@@ -8,6 +8,10 @@ imagePullSecrets: []
 #   --set-file addressBook=net/network.toml --set-file genesis=<(base64 net/genesis.bin)
 addressBook: ""
 genesis: ""
+# A restarted network's start states do not fit into a value. In place of 'genesis', give any volume
+# that has the folders 'net' (with net/start) and 'state' of 'smt-node restart', such as:
+#   netVolume: {persistentVolumeClaim: {claimName: second, readOnly: true}}
+netVolume: {}
 
 # Without replicas you need neither file. Give an endpoint of the network and its genesis hash
 # instead.
@@ -36,6 +40,8 @@ replicas:
   # start. Pass this only to 'helm template', as the guide shows, and never keep it in a release's
   # values.
   firstStart: []
+  # Your first replica of each shard keeps an archive in its volume, which therefore keeps growing.
+  archive: true
   # Never put two replicas of a shard on one machine.
   spread: true
   # Other operators reach each replica through a Service of its own. ClusterIP is enough if the

@@ -188,13 +188,13 @@ fn texts(list: &Value) -> Vec<String> {
 fn containers_of_the_compose_file_share_only_the_public_volume() {
     let compose: Value = serde_saphyr::from_str(&file("node/deploy/compose.yml")).unwrap();
     let services = compose["services"].as_object().unwrap();
-    assert_eq!(services.len(), 10);
+    assert_eq!(services.len(), 4);
     for (name, service) in services {
         assert_eq!(texts(&service["volumes"]), ["net:/net".to_owned(), format!("{name}:/state")]);
         assert!(compose["volumes"].get(name).is_some(), "{name}");
-        // Its last command starts the node.
+        // Its last command starts the node, or each of an operator's nodes.
         let script = texts(&service["command"]).remove(0);
-        let start = script.split_once("exec smt-node ").unwrap().1;
+        let start = script.rsplit_once("smt-node ").unwrap().1.split(" &").next().unwrap();
         let start: Vec<String> =
             start.split_whitespace().filter(|word| *word != "\\").map(str::to_owned).collect();
         let settings = settings(&start, &BTreeMap::new());

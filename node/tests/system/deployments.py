@@ -1,7 +1,7 @@
 """Runs the files of node/deploy, and shows that each deployment carries payments across a kill and
 a restart.
 
-  scripts/test deployments PROGRAM [image] [compose] [systemd] [helm] [--circuits DIR] [--work DIR]
+  scripts/test deployments PROGRAM [image] [compose] [systemd] [helm] [helm-restarted] [OPTION…]
 
   PROGRAM         the smt-node to deploy, such as target/release/smt-node, with smt-bench beside it.
                   Or the folder with the files of a release, whose image and Debian package are then
@@ -11,18 +11,20 @@ a restart.
   systemd         three instances of the unit, under a systemd that runs in a container
   helm            the chart, with nine replicas, a follower and the faucet, and then a load test by
                   its Job of two generators
+  helm-restarted  the same, for three shards that continue one
   --circuits DIR  also runs the chart's prover until a payment is proven, which takes some minutes.
                   DIR has the files of 'scripts/generate circuits --instance step-3-3-2'
   --work DIR      for images (2 GB, kept for the next run) and logs (default: target/deployments).
                   Keep its path short, since it has sockets
 
-Without a name, all four run. Each founds a test network and pays without a pause, while
+Without a name, all run. Each founds a test network and pays without a pause, while
 
   1. one replica of every shard gets SIGKILL, and the deployment has to restart it;
   2. another one is stopped, so that every quorum needs the restarted one;
   3. everything is stopped and started again.
 
-In the end the payee must have exactly what was paid.
+In the end the payee must have exactly what was paid. Compose and systemd then continue their
+network with three times the shards, and the payee's history must still be whole.
 
 It needs root, and a Debian mirror in place of a registry. It installs Podman itself. Compose and
 the chart also need OpenSSL and:
@@ -81,6 +83,7 @@ from .launcher import (
     reserve_ports,
     run,
     smt,
+    start,
 )
 
 IMAGE = "localhost/smt-node:trial"
@@ -264,6 +267,28 @@ class Deployment:
         )
         say(f"the payee has exactly the {paid} of {payer.count} payments")
 
+    def describe_successor(self, shards, addresses):
+        """Makes new keys and a description in the folder `next`, and returns that folder."""
+        (folder := self.folder / "next").mkdir()
+        flags = [word for address in addresses for word in ("--address", address)]
+        smt("genesis", "operator", "ada", *flags, "--out", folder)
+        text = (self.folder / "trial.toml").read_text().split("[accounts]")[0]
+        text = re.sub(r", balance = \w+", "", re.sub(r"shards = \d+", f"shards = {shards}", text))
+        (folder / "trial.toml").write_text(f'{text}[restart]\ncontinues = "{self.hash}"\n')
+        return folder
+
+    def check_continued(self):
+        """The new network takes payments, and lists the payee's first one in the old network."""
+        self.endpoint = self.url()
+        self.pay(1_000_000, "--wait", "credited", "--timeout", PATIENCE)
+        params = {"address": self.payee, "after": "", "limit": 1}
+        page = until("the history is whole", lambda: self.ask("smt_getAccountHistory", params))
+        check("network" in page["entries"][0], f"the history begins with {page}")
+        say(f"{len(self.shards)} shards continue the network, with its history")
+
+    def ask(self, method, params):
+        return reply(self.endpoint, method, params).get("result")
+
     def save_logs(self):
         for name in attempt("podman", "ps", "--all", "--format", "{{.Names}}").stdout.split():
             logs = attempt("podman", "logs", name)
@@ -285,7 +310,7 @@ class Containers(Deployment):
         run("podman", "start", self.container(name))
 
 
-# --- The four deployments -------------------------------------------------------------------------
+# --- The deployments ------------------------------------------------------------------------------
 
 
 class Image(Containers):
@@ -316,10 +341,6 @@ class Image(Containers):
         for name in self.replicas:
             key = self.folder / f"keys/{name}.key"
             os.chown(key, 900, 900)
-            public = [
-                f"--volume={self.folder}/net/{file}:/net/{file}:ro"
-                for file in ("genesis.bin", "network.toml")
-            ]
             run(
                 "podman",
                 "run",
@@ -331,7 +352,7 @@ class Image(Containers):
                 "--network",
                 "trial",
                 "--read-only",
-                *public,
+                f"--volume={self.folder}/net:/net:ro",
                 "--volume",
                 f"{key}:/replica.key:ro",
                 "--volume",
@@ -357,9 +378,13 @@ class Image(Containers):
 
 class Compose(Containers):
     def container(self, name):
-        # The key replica-4-1 belongs to the service replica-4, whose first container has the same
-        # ending.
-        return f"smt-{name}"
+        return f"smt-{name.split('-')[0]}-1"
+
+    def read_current(self):
+        """Each operator's first replica stands for its container."""
+        book = until("it is founded", lambda: self.read("faucet", "/net/current/network.toml"))
+        self.read_book(book)
+        self.replicas = self.shards[0]
 
     def compose(self, *words):
         return run(
@@ -384,22 +409,12 @@ class Compose(Containers):
         self.variables = environment(
             **self.ports, **images, DOMAIN="localhost", DOCKER_HOST=f"unix://{engine}"
         )
-        for number in range(1, 10):
-            self.compose(
-                "run",
-                "--rm",
-                "--no-deps",
-                "-T",
-                f"replica-{number}",
-                "smt-node init --first-start --state /state/node",
-            )
+        for name in ("ada", "bob", "eve"):
+            init = f"smt-node init --first-start --state /state/1/state/{name}-$n"
+            self.compose("run", "--rm", "--no-deps", "-T", name, f"for n in 1 2 3; do {init}; done")
         self.compose("up", "--detach")
-        self.read_book(
-            until(
-                "the network is founded",
-                lambda: self.read("faucet-1", "/net/founded", "/net/network.toml"),
-            )
-        )
+        self.read_current()
+        self.shards = self.shards[:1]
         authority = until(
             "Caddy has a certificate",
             lambda: self.read("proxy-1", "/data/caddy/pki/authorities/local/root.crt"),
@@ -439,10 +454,12 @@ class Compose(Containers):
                 "-name",
                 "identity.key",
             )
-            check(keys == f"/state/operator/keys/{name}.key", f"{name} can read {keys}")
-        say("each replica has only its own key")
+            own = f"/state/1/keys/{name.split('-')[0]}-"
+            check(all(key.startswith(own) for key in keys.split()), f"{name} can read {keys}")
+        say("each operator has only its own keys")
+        run("podman", "healthcheck", "run", self.container("ada"))
         direct = f"http://{HOST}:{self.ports['PORT']}"
-        token = tomllib.loads(self.read("faucet-1", "/state/node/admin.toml"))["token"]
+        token = tomllib.loads(self.read("faucet-1", "/state/1/admin.toml"))["token"]
         admin = ("admin_setLogLevel", {"filter": "warn"}, {"Authorization": f"Bearer {token}"})
         check(
             "result" in reply(direct, *admin) and "error" in self.through_proxy(reply, *admin),
@@ -469,6 +486,16 @@ class Compose(Containers):
     def restart(self):
         self.compose("down")
         self.compose("up", "--detach")
+
+    def exercise(self):
+        super().exercise()
+        env = self.variables | {"COMPOSE": "docker-compose -p smt"}
+        run(DEPLOY / "compose-restart.sh", 9, env=env, timeout=3 * PATIENCE)
+        self.read_current()
+        self.check_continued()
+
+    def ask(self, method, params):
+        return self.through_proxy(reply, method, params).get("result")
 
 
 class Systemd(Deployment):
@@ -555,6 +582,21 @@ class Systemd(Deployment):
     def restart(self):
         run("podman", "stop", "--time", 60, "machine")
         run("podman", "start", "machine")
+
+    def exercise(self):
+        super().exercise()
+        self.describe_successor(3, [f"machine:{port}" for port in range(9400, 9418, 2)])
+        self.shell("cp -r /given/next /var/lib/smt && chown -R smt /var/lib/smt/next")
+        guide = (ROOT / "docs/operate/deployment.md").read_text()
+        steps = re.search(r"```sh\n(runuser .*?)```", guide, re.S)[1].replace("aurora", "trial")
+        steps = steps.replace("echo SMT_RETAIN_BYTES=12GiB", "echo SMT_RPC_ADDR=0.0.0.0:950$n")
+        preview = steps.split(" --confirm")[0]
+        plan = self.shell(f"cd /var/lib/smt/next; {preview}").split()[-1]
+        script = f"cd /var/lib/smt/next; plan={plan}\n{steps}"
+        run("podman", "exec", "machine", "bash", "-ec", script)
+        self.read_book(self.shell("cat /etc/smt/network.toml"))
+        self.wait_ready(self.replicas)
+        self.check_continued()
 
     def save_logs(self):
         (self.folder / "journal.log").write_text(
@@ -690,7 +732,7 @@ class Helm(Containers):
     def start(self):
         lines, values = self.make_prover() if self.options.circuits else ([], [])
         faucet = f'faucet = {{ account = "{new_key(self.folder / "faucet.key")}", balance = 1_000_000_000_000 }}'
-        self.found(3, [f"smt-ada-{number}:9400" for number in range(1, 10)], faucet, *lines)
+        values += self.make_network([f"smt-ada-{n}:9400" for n in range(1, 10)], faucet, *lines)
         self.start_cluster()
         self.keys = {name: self.folder / f"keys/{name}.key" for name in self.replicas} | {
             "faucet": self.folder / "faucet.key"
@@ -724,6 +766,11 @@ class Helm(Containers):
         self.wait_ready(self.replicas)
         self.play(*(pod for pod in self.pods if pod not in replicas))
         say(f"the API server has admitted {len(self.pods)} pods under the policy 'restricted'")
+
+    def make_network(self, addresses, *lines):
+        """Leaves a network's files in `net` and `keys`, and returns more flags for Helm."""
+        self.found(3, addresses, *lines)
+        return []
 
     def permit_first_starts(self):
         """Creates the chart's Jobs as the guide says, and runs their pods."""
@@ -960,14 +1007,48 @@ class Helm(Containers):
             say("a payment is proven after SIGKILL for the prover")
 
 
+class HelmRestarted(Helm):
+    def make_network(self, addresses, *lines):
+        """Runs one shard on this machine, and lets three continue it."""
+        self.found(1, [f"{HOST}:{port}" for port in reserve_ports(6)[::2]], *lines)
+        net, states = self.folder / "net", [self.folder / name for name in self.replicas]
+        with contextlib.ExitStack() as nodes:
+            for state in states:
+                smt("init", "--first-start", "--state", state)
+                files = ["--genesis", net / "genesis.bin", "--address-book", net / "network.toml"]
+                files += ["--keys", self.folder / f"keys/{state.name}.key", "--state", state]
+                nodes.enter_context(start("run", *files, log=state.with_suffix(".log")))
+            admin = until("it runs", (state / "admin.toml").read_text)
+            self.endpoint, payee = tomllib.loads(admin)["rpc"], self.payee
+            self.payee = self.first_payee = new_key(self.folder / "first.key")
+            self.pay(5)
+            self.payee, folder = payee, self.describe_successor(3, addresses)
+            restart = ["restart", folder / "trial.toml", "--genesis", net / "genesis.bin"]
+            restart += ["--operator", "ada", "--dir", folder, "--state", *states]
+            smt(*restart, "--confirm", smt(*restart).split()[-1])
+        volume = self.folder / "volumes/second"
+        for name in ("net", "keys"):
+            shutil.rmtree(self.folder / name)
+            shutil.copytree(folder / name, self.folder / name)
+        for name in ("net", "state"):
+            shutil.copytree(folder / name, volume / name)
+        run("chown", "-R", 900, volume)
+        self.read_book((net / "network.toml").read_text())
+        return ["--set", "netVolume.persistentVolumeClaim.claimName=second"]
+
+    def exercise(self):
+        Deployment.exercise(self)
+        self.payee = self.first_payee
+        self.check_continued()
+
+
+CLUSTER_TOOLS = ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd", "openssl"]
 DEPLOYMENTS = {
     "image": (Image, []),
     "compose": (Compose, ["docker-compose"]),
     "systemd": (Systemd, []),
-    "helm": (
-        Helm,
-        ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd", "openssl"],
-    ),
+    "helm": (Helm, CLUSTER_TOOLS),
+    "helm-restarted": (HelmRestarted, CLUSTER_TOOLS),
 }
 
 
@@ -1047,9 +1128,9 @@ def main():
     results = {name: show(name, work, options) for name in names}
     run("podman", "image", "prune", "--force")
     for name, result in results.items():
-        print(f"{name:8} {result}")
+        print(f"{name:14} {result}")
     if "helm" in names and not options.circuits:
-        print("prover   SKIPPED: no --circuits")
+        print("prover         SKIPPED: no --circuits")
     return any(result.startswith("FAILED") for result in results.values())
 
 

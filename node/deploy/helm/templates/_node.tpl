@@ -7,7 +7,7 @@ The StatefulSet of a replica, the followers or the faucet. Takes a dictionary:
   count      of pods
   args       of smt-node
   secret     optional: the Secret to mount at /keys
-  seat       for a replica: its shard, port and own settings
+  seat       for a replica: its shard, port and own settings, and whether it keeps an archive
 */}}
 {{- define "smt.node" -}}
 {{- $values := .root.Values }}
@@ -22,6 +22,7 @@ The StatefulSet of a replica, the followers or the faucet. Takes a dictionary:
 {{- $env := dict "SMT_STATE" "/state/node" "SMT_RPC_ADDR" "0.0.0.0:9401" "SMT_MOUNTED_SECRETS" "true" }}
 {{- $env = merge $env (dict "SMT_RPC_ALLOWED_HOSTS" (join "," $hosts) "SMT_RPC_PROXIES" (join "," $values.proxies)) }}
 {{- with $own.exempt }}{{ $_ := set $env "SMT_RPC_EXEMPT" (join "," .) }}{{ end }}
+{{- if dig "seat" "archive" false . }}{{ $_ := set $env "SMT_ARCHIVE" "/state/node/archive" }}{{ end }}
 {{- $env = mergeOverwrite $env $values.settings $own.settings (dig "seat" "settings" dict .) -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -78,7 +79,7 @@ spec:
           volumeMounts:
             - {name: state, mountPath: /state}
             {{- if .seat }}
-            - {name: net, mountPath: /net, readOnly: true}
+            - {name: net, mountPath: {{ ternary "/net" "/restart" (empty $values.netVolume) }}, readOnly: true}
             {{- end }}
             {{- if .secret }}
             - {name: keys, mountPath: /keys, readOnly: true}
@@ -87,7 +88,7 @@ spec:
       volumes:
         - {name: keys, secret: {secretName: {{ quote .secret }}, defaultMode: 0440}}
         {{- if .seat }}
-        - {name: net, configMap: {name: {{ $release.Name }}-net}}
+        - {{ $values.netVolume | default (dict "configMap" (dict "name" (print $release.Name "-net"))) | merge (dict "name" "net") | toJson }}
         {{- end }}
       {{- end }}
   volumeClaimTemplates:

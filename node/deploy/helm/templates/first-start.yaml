@@ -30,9 +30,26 @@ spec:
       containers:
         - name: init
           image: {{ quote $.Values.image }}
+          {{- if $.Values.netVolume }}
+          # It installs the state directory that 'smt-node restart' has prepared, if there is one.
+          command: [sh, -ec]
+          args:
+            - |
+              test -e /restart/state/{{ $name }} && test ! -e /state/node/store || exec smt-node init --first-start --state /state/node
+              rm -rf /state/part && cp -r /restart/state/{{ $name }} /state/part && sync
+              mv -T /state/part /state/node
+          {{- else }}
           args: [init, --first-start, --state, /state/node]
+          {{- end }}
           {{- include "smt.confinement" $ | nindent 10 }}
-          volumeMounts: [{name: state, mountPath: /state}]
+          volumeMounts:
+            - {name: state, mountPath: /state}
+            {{- if $.Values.netVolume }}
+            - {name: net, mountPath: /restart, readOnly: true}
+            {{- end }}
       volumes:
+        {{- with $.Values.netVolume }}
+        - {{ merge (dict "name" "net") . | toJson }}
+        {{- end }}
         - {name: state, persistentVolumeClaim: {claimName: state-{{ $.Release.Name }}-{{ $name }}-0}}
 {{- end }}

@@ -5,6 +5,7 @@ Each replica has a StatefulSet of its own, because all pods of one would mount t
 {{- $labels := include "smt.labels" (list $ "replicas") }}
 {{- $seatsByShard := dict }}
 {{- $names := list }}
+{{- $net := ternary "/net" "/restart/net" (empty $.Values.netVolume) }}
 {{- range (include "smt.book" $ | fromJson).replica }}
 {{- if eq (toString .operator) $operator }}
 {{- $name := trimSuffix ".key" .keys }}
@@ -12,7 +13,8 @@ Each replica has a StatefulSet of its own, because all pods of one would mount t
 {{- $_ := set $seatsByShard .shard (add1 (get $seatsByShard .shard | default 0)) }}
 {{- $own := get $.Values.replicas.each $name | default dict }}
 {{- $seat := dict "shard" .shard "port" (base .multiaddr) "settings" ($own.settings | default dict) }}
-{{- $args := list "run" "--genesis" "/net/genesis.bin" "--address-book" "/net/network.toml" "--keys" (print "/keys/" .keys) }}
+{{- $_ := set $seat "archive" (and $.Values.replicas.archive (eq (get $seatsByShard .shard | int) 1)) }}
+{{- $args := list "run" "--genesis" (print $net "/genesis.bin") "--address-book" (print $net "/network.toml") "--keys" (print "/keys/" .keys) }}
 ---
 {{ include "smt.node" (dict "root" $ "component" "replicas" "name" $name "count" 1 "args" $args "secret" $name "seat" $seat) }}
 ---
@@ -74,6 +76,7 @@ spec:
 {{- end }}
 ---
 {{ include "smt.endpoint" (list $ "replicas") }}
+{{- if not $.Values.netVolume }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -84,4 +87,5 @@ data:
   network.toml: {{ toJson $.Values.addressBook }}
 binaryData:
   genesis.bin: {{ required "genesis is not set: add --set-file genesis=<(base64 net/genesis.bin)" $.Values.genesis | nospace | quote }}
+{{- end }}
 {{- end }}
