@@ -613,6 +613,14 @@ pub fn void(reader: &dyn Reader, id: &PaymentId) -> Option<(Slot, Epoch)> {
     get(reader, Column::Void, &id.0.0)
 }
 
+/// Returns the id and the slot of each void payment, from the cut of `epoch` on.
+pub fn voids_from(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = (PaymentId, Slot)> {
+    rows(reader, Column::Voided, &[], &epoch_key(epoch)).filter_map(|(key, _)| {
+        let id = PaymentId(Digest(*key.last_chunk()?));
+        Some((id, void(reader, &id)?.0))
+    })
+}
+
 /// Returns a void payment itself, with the epoch of its cut. The store has it only until that epoch
 /// is thinned, and only if the cut had room for it.
 #[must_use]

@@ -42,7 +42,7 @@ fn committee_shows_what_took_a_seq() {
     let [alice, bob] = net.pair(ShardAddress::ROOT);
     // Of two replicas neither payment gets two votes, unless one comes much earlier.
     local.stop(node(ShardAddress::ROOT, 2));
-    let (mut kept, mut void) = (0, 0);
+    let (mut kept, mut void) = (Vec::new(), Vec::new());
     for seq in 0..400 {
         let both = [5, 6].map(|amount| net.sign(&alice, seq, &bob, amount));
         let start = Barrier::new(2);
@@ -64,7 +64,7 @@ fn committee_shows_what_took_a_seq() {
                 let receipt =
                     client.call::<methods::GetReceipt>(&schema::ById { id: ids[0].into() });
                 assert!(receipt.unwrap_err().to_string().contains("void"));
-                void += 1;
+                void.push(seq);
             }
             [first, second]
                 if [first, second].contains(&"paid") && [first, second].contains(&"seq_used") =>
@@ -74,21 +74,23 @@ fn committee_shows_what_took_a_seq() {
                 assert!(
                     outcomes[loser]["message"].as_str().unwrap().contains(&ids[winner].to_string())
                 );
-                kept += 1;
+                kept.push(seq);
             }
             _ => panic!("seq {seq}: {outcomes:?}"),
         }
         // On a busy machine, one payment more often comes much earlier, so the test goes on until a
         // seq is void.
-        if void > 0 && (kept > 0 || seq >= 40) {
+        if !void.is_empty() && (!kept.is_empty() || seq >= 40) {
             break;
         }
     }
-    println!("{kept} kept, {void} void");
-    assert!(void > 0, "no seq was passed without a payment");
-    let late = net.sign(&alice, 0, &bob, 9);
-    let late = submit(net.endpoints[0].client.url(), &late);
-    assert!(["seq_used", "void"].contains(&late["kind"].as_str().unwrap()), "{late}");
+    assert!(!void.is_empty(), "no seq was passed without a payment");
+    // No cut knows a third payment, which is shown the seq's fate all the same.
+    for (seq, fate) in [(void.first(), "void"), (kept.first(), "seq_used")] {
+        let Some(&seq) = seq else { continue };
+        let late = submit(net.endpoints[0].client.url(), &net.sign(&alice, seq, &bob, 9));
+        assert_eq!(outcome(&late), fate, "{late}");
+    }
 }
 
 #[test]

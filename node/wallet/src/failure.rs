@@ -89,7 +89,7 @@ pub fn attempt_failure(mut error: Error) -> Failure {
     }
     let is_signed = details.get("signed").is_none_or(|signed| signed != "false");
     let mut failure = error.into_failure().with("final", is_final).with("signed", is_signed);
-    for name in ["cause", "next_seq", "ordinal", "used_by"] {
+    for name in ["cause", "next_seq", "ordinal", "used_by", "voided"] {
         failure.fields.extend(details.get(name).map(|text| (name.into(), text.as_str().into())));
     }
     if is_final {

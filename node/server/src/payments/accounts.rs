@@ -118,6 +118,14 @@ impl Accounts {
         HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
     }
 
+    /// Looks up a payment that a cut has voided at `slot`. It consumes `reads` like
+    /// [`Accounts::paid_at`].
+    pub(super) fn voided_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
+        let reader = self.node.committed();
+        let voids = stored::voids_from(&reader, self.last_paid_in(slot, reads)?);
+        voids.zip(reads).find_map(|((id, void), _)| (void == *slot).then_some(id))
+    }
+
     /// Returns the epoch of the payer's last payment at or before `slot`, or 0 if its history has
     /// none. Each read of the store consumes one item of the budget `reads`, and the result is
     /// `None` if that runs out.

@@ -168,7 +168,8 @@ impl Gateway {
     ///
     /// Such a refusal arrives here as `pruned`, because this very payment might have used the seq
     /// in an epoch that is now deleted. If the core or the payer's history shows that another
-    /// payment used the seq, the error becomes `seq_used`.
+    /// payment used the seq, the error becomes `seq_used`. If a cut has voided the seq, it becomes
+    /// `void`, and names a payment by which the client can ask for the proof.
     async fn explain_used_seqs(
         &self,
         ids_and_slots: &[(PaymentId, Slot)],
@@ -201,6 +202,12 @@ impl Gateway {
                 error.kind = ErrorKind::SeqUsed;
                 error.message = format!("seq {} is used by payment {used}", slot.seq);
                 error.details.insert("used_by".to_owned(), used.to_string());
+            } else if let Some(voided) =
+                tokio::task::block_in_place(|| self.accounts.voided_at(&slot, &mut reads))
+            {
+                error.kind = ErrorKind::SlotVoid;
+                error.message = explain_void(slot.seq);
+                error.details.insert("voided".to_owned(), voided.to_string());
             } else {
                 let text = format!(
                     "seq {} is used, but this node no longer knows by which payment: it may have \

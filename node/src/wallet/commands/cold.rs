@@ -136,10 +136,10 @@ fn deliver(context: &Context, flags: &Submit, signed: &SignedPayment) -> Result<
         }
         (Ok(used), wanted) => ended(&network, &used, wanted),
         (Err(failure), _) if payment.request.is_nil() && SEQ_SETTLED.contains(&&*failure.kind) => {
-            // A node forgets a payment that it has turned away, but names the one it has kept.
-            let used_by =
-                failure.fields.get("used_by").and_then(|id| Digest::from_hex(id.as_str()?));
-            let known = used_by.map_or(payment.id(), PaymentId);
+            // A node forgets a payment that it has turned away, but names one that it has kept.
+            let named = ["used_by", "voided"].iter().find_map(|name| failure.fields.get(*name));
+            let named = named.and_then(|id| Digest::from_hex(id.as_str()?));
+            let known = named.map_or(payment.id(), PaymentId);
             let fate = loop {
                 match context.remote.fate(&network, &payment.slot(), known) {
                     Ok(fate) => break fate,
