@@ -277,9 +277,9 @@ class Deployment:
         (folder / "trial.toml").write_text(f'{text}[restart]\ncontinues = "{self.hash}"\n')
         return folder
 
-    def check_continued(self):
+    def check_continued(self, endpoint):
         """The new network takes payments, and lists the payee's first one in the old network."""
-        self.endpoint = self.url()
+        self.endpoint = endpoint
         self.pay(1_000_000, "--wait", "credited", "--timeout", PATIENCE)
         params = {"address": self.payee, "after": "", "limit": 1}
         page = until("the history is whole", lambda: self.ask("smt_getAccountHistory", params))
@@ -492,7 +492,7 @@ class Compose(Containers):
         env = self.variables | {"COMPOSE": "docker-compose -p smt"}
         run(DEPLOY / "compose-restart.sh", 9, env=env, timeout=3 * PATIENCE)
         self.read_current()
-        self.check_continued()
+        self.check_continued(self.url())
 
     def ask(self, method, params):
         return self.through_proxy(reply, method, params).get("result")
@@ -596,7 +596,7 @@ class Systemd(Deployment):
         run("podman", "exec", "machine", "bash", "-ec", script)
         self.read_book(self.shell("cat /etc/smt/network.toml"))
         self.wait_ready(self.replicas)
-        self.check_continued()
+        self.check_continued(self.url())
 
     def save_logs(self):
         (self.folder / "journal.log").write_text(
@@ -1039,7 +1039,8 @@ class HelmRestarted(Helm):
     def exercise(self):
         Deployment.exercise(self)
         self.payee = self.first_payee
-        self.check_continued()
+        # A follower has no archive, so it reports the old history of its own shard as pruned.
+        self.check_continued(f"http://{self.address(self.replicas[0])}")
 
 
 CLUSTER_TOOLS = ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd", "openssl"]

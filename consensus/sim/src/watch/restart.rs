@@ -230,15 +230,16 @@ impl Watch {
 /// decided, and an object only if a split moves a registry's money or a refund is taken back.
 pub(crate) fn explains(cut: &LastCut, next: &Shape, is_exact: bool) -> Check {
     let (_, start) = cut.continue_in(next.genesis.clone()).map_err(|it| (NAME, it.to_string()))?;
-    let is_split = next.level > cut.old_genesis().level;
+    let levels = [cut.old_genesis().level, next.level];
+    let is_split_registry = |object: Address| {
+        levels[0] < levels[1]
+            && levels.iter().any(|level| object == registry_of(object.shard(*level)))
+    };
     for credit in start.last_epochs.iter().flat_map(|last| &last.body.credits) {
         let Some(change) = credit.adjustment() else { continue };
         let decided = cut.report.adjustments.get(&credit.payee.to_bech32(cut.old_genesis().hrp()));
         let is_explained = match credit.payee.is_object() {
-            true => {
-                !is_exact
-                    || (is_split && credit.payee == registry_of(credit.payee.shard(next.level)))
-            }
+            true => !is_exact || is_split_registry(credit.payee),
             false => decided == Some(&change.to_string()),
         };
         hold!(NAME, is_explained, "no posting explains {credit:?}");
