@@ -9,12 +9,14 @@
 //! | `program` | verifies an object's program and description against a signed state |
 //! | `operate` | the key that signs, and its calls through `smt-client` |
 //! | `call` | lists, reads and calls an object's methods |
+//! | `trace` | waits for the messages of a call |
+//! | `assets` | the names and amounts of tokens and inscriptions |
 //! | `template` | the SDK and the client libraries, as files to copy |
 //! | `new` | the folder of a new program |
 //! | `build`, `files` | compiles a program to a module; paths in written files |
 //! | `registry` | calls the registry; asks the user |
 //! | `purchase`, `storage` | buys storage and gas; `show`, `fund`, `release` and `remove` |
-//! | `gas` | what is left of an object's gas and what its methods cost; `sponsor` |
+//! | `gas` | what is left of an object's gas and what its methods cost; `rates` |
 //! | `ownership`, `replies` | `hand-over`; failed replies and `retry` |
 //! | `publish` | uploads programs, creates and upgrades objects |
 //! | `pool` | creates and seals a shielded pool for the wallet |
@@ -23,6 +25,7 @@
 //! | `client` | writes clients in TypeScript, Python and Rust |
 //! | `dev` | compiles, upgrades and serves a page while a program is written |
 
+mod assets;
 mod build;
 mod call;
 pub mod cli;
@@ -46,6 +49,7 @@ mod session;
 mod shard;
 mod storage;
 mod template;
+mod trace;
 
 pub use cli::ObjectCommand;
 pub use pool::POOL_STEPS;
@@ -129,8 +133,8 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Fund(flags) => {
             signed(&flags.signer, &|session, key| storage::fund(session, key, flags))
         }
-        Action::Sponsor(flags) => {
-            signed(&flags.signer, &|session, key| gas::sponsor(session, key, flags))
+        Action::Rates(flags) => {
+            signed(&flags.signer, &|session, key| gas::change_rates(session, key, flags))
         }
         Action::Release(flags) => {
             let session = session()?;

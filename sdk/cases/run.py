@@ -284,6 +284,8 @@ class Runner:
                 return self.sampler.buy(item, pay=amount or 0, id=id, timeout=timeout)
             case "pay out", payee, amount:
                 self.sampler.pay_out(payee, amount)
+            case "pay out and wait", payee, amount:
+                self.sampler.pay_out(payee, amount, wait_for_messages=True, timeout=timeout)
             case "pay together", count, payee, amount, memo, id:
                 wallets = [Wallet(connection, self.signer) for _ in range(count)]
                 return together(

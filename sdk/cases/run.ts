@@ -299,6 +299,8 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
       timeout,
     }),
   "pay out": (payee, amount) => sampler.payOut(payee, BigInt(amount)),
+  "pay out and wait": (payee, amount) =>
+    sampler.payOut(payee, BigInt(amount), { waitForMessages: true, timeout }),
   "pay together": (count, payee, amount, memo, id) =>
     together(count, () => {
       // Wallets on one connection would share a queue, and so would not compete.

@@ -117,6 +117,12 @@ impl Sampler {
         Self { object: self.object.with_id(id) }
     }
 
+    /// The same client, but its calls also wait for the messages that they cause.
+    #[must_use]
+    pub fn waiting_for_messages(&self) -> Self {
+        Self { object: self.object.waiting_for_messages() }
+    }
+
     /// Creates an object of a published program, owned by the signer.
     pub async fn create(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, total: Option<i32>) -> smt_client::Result<Self> {
         connection.create_with(program, signer, &[&total]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
@@ -230,6 +236,12 @@ pub mod blocking {
         #[must_use]
         pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {
             Self { object: self.object.with_id(id) }
+        }
+
+        /// The same client, but its calls also wait for the messages that they cause.
+        #[must_use]
+        pub fn waiting_for_messages(&self) -> Self {
+            Self { object: self.object.waiting_for_messages() }
         }
 
         /// Creates an object of a published program, owned by the signer.

@@ -75,7 +75,7 @@ pub fn find(run: &Outcome) -> Limit {
     if let Some(kind) = ["no_gas", "rate_used_up"].into_iter().find(unpaid) {
         let text = format!(
             "the object's gas ({kind}). Buy it more, or raise its guests' rate with `smt-node \
-             object sponsor`."
+             object rates`."
         );
         return limit(Cause::Money, &text);
     }

@@ -54,6 +54,7 @@
 //! | | `cuts` | the state at each cut, its trie and its proofs |
 //! | | `stopped` | how the objects of a stopped shard move to a new genesis |
 
+mod assets;
 mod bill;
 mod browse;
 mod budgets;
@@ -116,6 +117,7 @@ mod upgrade;
 mod upgrade_preview;
 mod usage;
 
+pub use assets::Asset;
 pub use browse::{ScheduledCall, Selection};
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
 pub use creation::{NO_ARGUMENTS, founded_address};

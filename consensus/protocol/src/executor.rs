@@ -67,6 +67,7 @@ impl Job {
             executed.iter().flat_map(|executed| &executed.ran)
         {
             writes.push(stored::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
+            writes.extend(stored::put_cause(notes, *id));
             if *notes != Notes::default() {
                 writes.push(stored::put(Column::Outcome, stored::notes_key(id), notes));
             }

@@ -104,37 +104,43 @@ pub enum Shortage {
     /// The caller has chosen to pay, and has too little gas.
     #[error(
         "your key has too little gas in this shard. Anybody can buy it more with `smt-node object \
-         fund --gas`. Then repeat the call"
+         fund --gas-money`. Then repeat the call"
     )]
     CallerEmpty,
     /// The object has too little gas.
     #[error(
         "the object has too little gas. Anybody can buy it more with `smt-node object fund \
-         --gas`, or a caller can pay with its own. Then repeat the call"
+         --gas-money`, or a caller can pay with its own. Then repeat the call"
     )]
     ObjectEmpty,
     /// The object has gas, but none for guests.
     #[error(
         "the object keeps the rest of its gas for its members. Anybody can buy it more with \
-         `smt-node object fund --gas`, or a caller can pay with its own. Then repeat the call"
+         `smt-node object fund --gas-money`, or a caller can pay with its own. Then repeat the call"
     )]
     KeptForMembers,
     /// The rate for this caller is 0.
     #[error(
         "the object does not pay for this caller. Its owner can change that with `smt-node object \
-         sponsor`, or the caller can pay with its own gas"
+         rates`, or the caller can pay with its own gas"
     )]
     NotSponsored,
+    /// The method is marked `caller_pays`, and its caller has not paid.
+    #[error(
+        "the object never pays for this method. A key calls it with its own gas, and an object \
+         declares enough gas for its message"
+    )]
+    CallerPays,
     /// The caller's own rate is used up.
     #[error(
         "you have used up the rate at which the object pays for a member. Repeat the call later \
-         or pay with your own gas. The owner can raise the rate with `smt-node object sponsor`"
+         or pay with your own gas. The owner can raise the rate with `smt-node object rates`"
     )]
     MemberRate,
     /// The rate of all guests is used up.
     #[error(
         "the rate at which the object pays for guests is used up. Repeat the call later or pay \
-         with your own gas. The owner can raise the rate with `smt-node object sponsor`"
+         with your own gas. The owner can raise the rate with `smt-node object rates`"
     )]
     GuestRate,
 }

@@ -227,6 +227,9 @@ pub struct Notes {
     pub log: String,
     /// The payments, messages and replies that the operation has sent, in order.
     pub sent: Vec<Credit>,
+    /// The replies for which the operation has named a method, each as the object that will get it,
+    /// the number of that object's message, and the gas that has been declared for the reply.
+    pub awaited: Vec<(Address, Seq, u64)>,
     /// The call that ran, if it came from the object's queue instead of a signed operation.
     pub due: Option<DueCall>,
     /// The gas that the operation has cost. This includes the gas that it has paid in advance for

@@ -315,6 +315,12 @@ macro_rules! for_each_method {
                     Read, Redacted, 10, None,
                     &[LoginRequired, UnknownShard, UnknownOperation, ShardUnavailable],
                     "The operation that has run at an ordinal, with its outcome.";
+                "smt_getTrace", GetTrace, get_trace, Custom, Never, Nothing,
+                    schema::TraceQuery => schema::Trace,
+                    Read, Redacted, 20, None,
+                    &[LoginRequired, BadAddress, WrongPrefix, UnknownOperation, ShardUnavailable],
+                    "All payments, messages and replies that a call has caused in any shard, with \
+                     their outcomes so far. Ask again while its `progress` is `pending`.";
                 "smt_getOperations", GetOperations, get_operations,
                     Live(object), Followers, Present,
                     schema::OperationsQuery => schema::Operations,

@@ -25,6 +25,7 @@ mod requests;
 mod rules;
 mod seats;
 mod storage;
+mod trace;
 
 pub use activity::{
     Activity, ActivityQuery, ActivityStep, BusyObject, LISTED_MAX, RecentOperation, RecentPayment,
@@ -47,7 +48,7 @@ pub use kind::NetworkKind;
 pub use limits::{LimitsInfo, PricesInfo};
 pub use login::{LoginChallenge, WILL_BYTES_MAX, WILLS_MAX, Will, WillCount};
 pub use objects::{
-    AnswerEvent, ENTRIES_LIMIT_MAX, FailedReply, MessageOutcome, OPERATIONS_LIMIT_MAX,
+    AnswerEvent, AssetKind, ENTRIES_LIMIT_MAX, FailedReply, MessageOutcome, OPERATIONS_LIMIT_MAX,
     ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery, ObjectState,
     ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations,
     OperationsQuery, OrdinalQuery, Origin, OutcomeQuery, ProgramQuery, ProgramReply, ReadMode,
@@ -60,6 +61,7 @@ pub use requests::{
 };
 pub use seats::{BudgetsInfo, Change, OwnApproval, Seat, SeatCandidate, Seats};
 pub use storage::{HolderQuery, QUOTA_PROGRAMS_MAX, QuotaInfo};
+pub use trace::{TRACE_DEPTH_MAX, TRACE_STEPS_MAX, Trace, TraceProgress, TraceQuery, TraceStep};
 
 use crate::describe::{inline_schema, names};
 use crate::error::RpcError;

@@ -153,6 +153,8 @@ impl Cargo {
         // Limit the stack to 64 KiB. Each call of a program starts with newly allocated memory, so
         // a large stack would make every call slower.
         cargo.args(["--", "-Clink-arg=-zstack-size=65536"]);
+        // Only this crate exports its shared object. Those of its dependencies just lend handles.
+        cargo.args(["--cfg", "smt_program"]);
         let output = cargo.output().context("cannot run cargo")?;
 
         let mut run = Run { packages: [self.folder.clone()].into(), ..Run::default() };

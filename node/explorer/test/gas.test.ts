@@ -6,7 +6,7 @@ import { after, before, describe, test } from "node:test";
 import { type Page } from "playwright-core";
 import { addressBytes, addressText, Key } from "../../../sdk/typescript/src/index.js";
 import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
-import { command, launch, skip } from "../../../sdk/typescript/test/dev.js";
+import { command, launch, publish, skip } from "../../../sdk/typescript/test/dev.js";
 import {
   CALL_GAS,
   callsFor,
@@ -95,7 +95,7 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
         "object",
         "publish",
         "dist/sample.wasm",
-        "--gas",
+        "--gas-money",
         "0",
         ...owner,
         "--json",
@@ -132,7 +132,7 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
       ]);
       await says(
         tab,
-        /Kept for members1\s000\s000\s000 gas \(price 250\s000\)Each member1\s000\s000 gas a secondAll guests together4\s000\s000 gas/,
+        /simple callsEach member1\s000\s000 gas a secondAll guests together4\s000\s000 gas/,
       );
       assert.equal(await tab.locator("#gas-notice").count(), 0);
 
@@ -151,7 +151,7 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
         shows(tab, "answer-set_topic", "not_owner"),
         shows(tab, "answer-set_topic", "has not run and has cost nothing"),
       ]);
-      await command("object", "sponsor", room, "--guests", "1", ...owner, "--rpc", url);
+      await command("object", "rates", room, "--guests", "1", ...owner, "--rpc", url);
       await press(tab, "post", "Call");
       await Promise.all([
         shows(tab, "answer-post", "rate_used_up"),
@@ -163,6 +163,22 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
       await tab.click("#operations tr:has-text('post') a >> nth=0");
       await tab.waitForSelector(`.facts div:has(dt:text-is('Gas')) data[value="${gas}"]`);
     }));
+
+  test("a caller buys its own gas for a method that the object never pays for", async () => {
+    const token = await publish("token", url, "Gold", "5", "--gas-money", "0", ...owner);
+    await open(`${url}#/object/${token}`, async (tab) => {
+      await tab.getByRole("button", { name: "Guest" }).click();
+      await press(tab, "transfer", "Call", { to: room, amount: "1" });
+      await shows(tab, "answer-transfer", "your key has too little gas");
+      assert.equal(await tab.locator("#gas-notice").count(), 0);
+      await tab.click("#answer-transfer button");
+      await tab.keyboard.type("50000\n");
+      await shows(tab, "answer-buy-own-gas", "has bought gas");
+      await press(tab, "transfer", "Call");
+      await shows(tab, "answer-transfer", "bad_amount");
+      await audit(tab);
+    });
+  });
 
   test("a caller of the registry buys its own gas and pays with it, and its history names the purchase", () =>
     open(`${url}#/object/registry`, async (tab) => {

@@ -161,6 +161,34 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
       await says(tab, "Called by");
     }));
 
+  test("a token shows its name and amounts, and a call shows all that it has caused", async () => {
+    const gold = await publish(
+      "token",
+      url,
+      "Gold",
+      "123450",
+      "GLD",
+      "2",
+      "--shard",
+      "0",
+      "--from",
+      "dev0",
+    );
+    const exchange = await publish("exchange", url, gold, relay, "--shard", "1");
+    await open(pageOf(gold), async (tab) => {
+      await shows(tab, "asset", "Supply: 1\u00a0234.5\u00a0GLD");
+      const answer = "answer-transfer_and_call";
+      await submit(tab, "transfer_and_call", { to: exchange, amount: "5", memo: "1" });
+      await shows(tab, answer, "a message was refused with no_reserves");
+      assert.doesNotMatch(await tab.innerText(`#${answer}`), /done/);
+      await tab.click("#call-transfer_and_call .cost a");
+      await says(
+        tab,
+        /message receive\s+to .* in shard 1\s+refused no_reserves.*reply settled\s+to .* in shard 0/,
+      );
+    });
+  });
+
   test("a picture is inscribed from a file, and another visitor sees it and buys it", async () => {
     const page = pageOf(await publish("inscriptions", url));
     await open(page, async (seller) => {

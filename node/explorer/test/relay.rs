@@ -33,7 +33,7 @@ impl Relay {
 
     #[mutator(4)]
     pub fn ask(&mut self, other: Address) {
-        send(other, 3, ()).then(5, ());
+        send(other, Self::PREPARE, ()).then(Self::ANSWERED, ());
     }
 
     #[reply(5)]
@@ -44,6 +44,6 @@ impl Relay {
 
     #[mutator(6)]
     pub fn reach(&mut self, other: Address) -> Result<()> {
-        call(other, 3, ())
+        call(other, Self::PREPARE, ())
     }
 }

@@ -403,8 +403,8 @@ fn explain_submit_error(failure: Failure, has_gas_key: bool) -> Result<(), Failu
         }
         "no_gas" => (
             Exit::Failed,
-            "it has too little gas. Anybody can buy it more with `smt-node object fund POOL --gas \
-             MONEY`",
+            "it has too little gas. Anybody can buy it more with `smt-node object fund POOL \
+             --gas-money MONEY`",
         ),
         "rate_used_up" => {
             (Exit::Unfinished, "its callers have used up its rate of gas for the moment")

@@ -14,6 +14,7 @@
 mod admission;
 mod errors;
 mod log;
+pub(crate) mod trace;
 mod usage;
 mod verdicts;
 
@@ -33,15 +34,17 @@ use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::{Column, Done, Unordered, stored};
 use smt_ledger::objects::{
-    Attempt, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection, Touched,
+    Asset, Attempt, Description, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection,
+    Touched,
 };
 use smt_replica::job::Job;
 use smt_replica::lineage::Lineage;
 use smt_replica::operations::Outcome;
 use smt_replica::peers::forwarded::{Evaluation, Evaluations, Getter, Getters};
 use smt_types::address::Hrp;
+use smt_types::gas::Shortage;
 use smt_types::log::{ordinal, position_of};
-use smt_types::{Address, Domain, Epoch, OperationId, Payer, Seq, SignedOperation};
+use smt_types::{Address, Domain, Epoch, Payer, Seq, SignedOperation};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -123,6 +126,11 @@ impl Objects {
             && (error.kind != ErrorKind::UnknownObject || self.node.id().is_follower())
         {
             return Err(error);
+        }
+        if self.node.handle.live_objects()?.has_wrong_payer(&signed.operation)
+            && stored::outcome(&self.node.committed(), &signed.operation.id()).is_none()
+        {
+            return Err(RpcError::new(ErrorKind::NoGas, Shortage::CallerPays.to_string()));
         }
         let outcome = async {
             match self.admission.submit(signed.clone()).await {
@@ -212,7 +220,7 @@ impl Objects {
         &self,
         params: schema::OperationQuery,
     ) -> Result<OperationRecord, RpcError> {
-        let id = OperationId(smt_types::Digest(params.id.0));
+        let id = trace::operation_id(&self.node.committed(), params.id);
         let object = params.object.map(|object| self.node.address(&object)).transpose()?;
         if let Some(object) = &object {
             self.objects_with(object).await?;
@@ -507,7 +515,12 @@ impl Objects {
             error: failed(&last.failure, last.ordinal),
             next_us: next_us.map(Decimal),
         });
+        let asset = Description::read(&description).ok().as_ref().and_then(Asset::of);
         Ok(schema::ObjectInfo {
+            asset: asset.map(|asset| match asset {
+                Asset::Token => schema::AssetKind::Token,
+                Asset::Inscriptions => schema::AssetKind::Inscriptions,
+            }),
             object: params.object,
             description,
             balance,
@@ -762,7 +775,7 @@ impl Objects {
             sponsor: self.node.address_text(&sponsor),
             balance: Decimal(gas.balance),
             // This is the part of the balance that guests cannot use.
-            kept: of_object(gas.kept),
+            kept: of_object(live.reserve(&sponsor)),
             member_rate: of_object(gas.rates.member),
             guests_rate: of_object(gas.rates.guests),
             guests_allowance: of_object(guests.map_or(0, |funds| funds.allowance)),

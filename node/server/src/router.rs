@@ -19,6 +19,7 @@ use crate::faucet::service::FaucetService;
 use crate::feeds::Feeds;
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
+use crate::objects::trace::Tracer;
 use crate::objects::{Objects, is_unaccepted};
 use crate::payments::Payments;
 use crate::payments::accounts::Accounts;
@@ -46,7 +47,7 @@ use smt_api::check::decode;
 use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{self, Forwarding, MethodDef};
-use smt_api::wire::{AddressText, Hex32, HexBytes, ShardWord};
+use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
 use smt_api::{for_each_method, schema};
 use smt_gossip::REQUEST_BYTES_MAX;
 use smt_replica::peers::forwarded::{self, Call, Submit};
@@ -66,6 +67,7 @@ pub(crate) struct Router {
     accounts: Arc<Accounts>,
     receipts: Arc<Receipts>,
     records: Records,
+    tracer: Tracer,
     pub(crate) lookup: Arc<Lookup>,
     pub(crate) gateway: Arc<Gateway>,
     payments: Arc<Payments>,
@@ -121,6 +123,7 @@ impl Router {
         Router {
             proof_exchange: Arc::new(ProofExchange::new(node(), forward(), proofs.clone())),
             records: Records { node: node(), paths: paths.clone(), accounts: accounts.clone() },
+            tracer: Tracer { node: node(), forwarder: forward(), accounts: accounts.clone() },
             snapshots: Snapshots { node: node(), forwarder: forward() },
             feeds: Arc::new(Feeds::new(node(), forward(), objects.clone())),
             committee: Committee { node: node(), service: seats },
@@ -482,6 +485,22 @@ impl Router {
         self.objects.get_operation(params).await
     }
 
+    /// Serves `smt_getTrace`. On a closed network, the lookup of its call admits only the caller
+    /// and the object's owner.
+    async fn get_trace(&self, params: schema::TraceQuery) -> Result<schema::Trace, RpcError> {
+        let shard = self.node.home(&params.object)?;
+        let call = if let Some(id) = params.id {
+            // The call may have destroyed its object, so ask only for the shard.
+            let query = schema::OperationQuery { id, object: None };
+            self.find_operation::<methods::GetOperation>(Some(shard), "id", query).await?
+        } else {
+            let ordinal = params.ordinal.unwrap_or(Decimal(0));
+            let query = schema::OrdinalQuery { ordinal, shard: Some(shard.into()) };
+            self.find_operation::<methods::GetOperationAt>(Some(shard), "ordinal", query).await?
+        };
+        self.tracer.trace(shard, call.id).await
+    }
+
     /// Answers a call that another node has forwarded, and returns the outcome in JSON. `is_guest`
     /// means that the calling node is not a replica, but for example a follower.
     pub(crate) fn serve<'a>(
@@ -523,6 +542,7 @@ impl Router {
             }
             // Sign what became of a call, for a replica that collects a verdict.
             forwarded::FINDING => success(&self.objects.serve_finding(parse(params)?).await?),
+            forwarded::STEPS => success(&self.tracer.serve(parse(params)?).await?),
             // Run a watched getter, and also return which keys it has read.
             forwarded::EVALUATE => success(&self.objects.evaluate(decode(text(params)?)?).await?),
             // Run several getters on one state.
@@ -626,6 +646,7 @@ implement!(Local::answer(router, params) {
     GetCounters => router.gateway.get_counters(params),
     CallFaucet => router.faucet.faucet(params),
     GetOperation => router.get_operation(params),
+    GetTrace => router.get_trace(params),
     GetOperationAt => router.objects.get_operation_at(params),
     GetOperations => router.objects.get_operations(params),
     ReadObject => router.objects.read_object(params),
@@ -687,6 +708,7 @@ implement!(Routed::call(router, params) {
         let home = params.shard.as_ref().map(|shard| router.node.shard(shard)).transpose()?;
         router.find_operation::<Self>(home, "ordinal", params)
     },
+    GetTrace => router.answer_here::<Self>(params),
     GetQuota => router.ask_about_holder::<Self>(params),
     GetGas => router.ask_about_holder::<Self>(params),
     GetActivity => router.get_activity(params),

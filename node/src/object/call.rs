@@ -4,7 +4,8 @@
 //!
 //! - A getter is answered by the node, without a signed operation.
 //! - A mutator is signed and submitted as an operation. On a network with prices, the object
-//!   normally pays the gas. The caller pays with `--own-gas`, and for calls of the registry.
+//!   normally pays the gas. The caller pays with `--own-gas`, for calls of the registry, and for
+//!   methods that are marked `caller_pays`.
 //! - With `--pay`, the call is sent as a payment to the object, with the method and the arguments
 //!   in the memo.
 //! - With `--simulate`, the node only reports what the mutator would answer and cost.
@@ -15,11 +16,13 @@ use super::cli::Call;
 use super::operate::{self, Signing};
 use super::purchase::buy_missing_gas;
 use super::session::{FoundObject, Session, method, usage};
-use super::{gas, ownership, preview, storage};
+use super::{assets, gas, ownership, preview, storage, trace};
 use crate::wallet::commands::pay;
 use serde_json::json;
 use smt_api::error::ErrorKind;
+use smt_api::schema::TraceQuery;
 use smt_api::values::{self, text};
+use smt_api::wire::Decimal;
 use smt_base::output::{Exit, Failure, Report, lines, say};
 use smt_base::text::without_0x;
 use smt_client::Simulation;
@@ -29,7 +32,7 @@ use smt_types::{Amount, Digest};
 use smt_wallet::ids::Once;
 use smt_wallet::send::{Terms, resumed};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How long a call may take before the command tells the user that it is waiting.
 const WAIT_NOTICE_DELAY: Duration = Duration::from_secs(2);
@@ -51,6 +54,14 @@ pub(super) fn run(
     }
     let method = method(&object.description, name)?;
     let arguments = session.arguments(method, &flags.arguments).map_err(usage)?;
+    let follow = |report: Report, id, ordinal| {
+        let query =
+            TraceQuery { object: session.format_address(&object.address).into(), id, ordinal };
+        match Instant::now().checked_add(timeout).filter(|_| !flags.no_wait) {
+            Some(deadline) => trace::follow(session, &query, deadline, report),
+            None => Ok(report),
+        }
+    };
     if let Some(amount) = flags.pay.filter(|amount| *amount > Amount::ZERO) {
         if !method.payable {
             return Err(usage(format!("{} takes no money: leave out --pay", method.name)));
@@ -60,7 +71,9 @@ pub(super) fn run(
         };
         let memo = call_memo(method.id, &arguments).ok_or_else(too_long)?.to_vec();
         let terms = Terms { payee: object.address, amount: Some(amount), memo };
-        return call_paying(session, &key()?, method, (&terms, &flags.once), timeout);
+        let report = call_paying(session, &key()?, method, (&terms, &flags.once), timeout)?;
+        let id = report.json.get("id").and_then(|id| serde_json::from_value(id.clone()).ok());
+        return follow(report, id, None);
     }
     if (method.kind == MethodKind::Getter || flags.simulate) && flags.once.id.is_some() {
         return Err(usage("this changes nothing, so leave out --id"));
@@ -75,13 +88,16 @@ pub(super) fn run(
         let answer = session.read_with_login(&flags.signer, |session| {
             session.call_getter(&object, method, arguments.clone(), flags.confirmed)
         })?;
+        if let Some(amount) = assets::amount(session, &object, &method.name, &answer) {
+            say(&format!("That is {amount}. The answer counts the token's smallest units:"));
+        }
         return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
     }
     let mut signer = key()?;
     let call =
         operate::Call { object: object.address, name, method: method.id, arguments: &arguments };
     let is_registry = object.address == session.registry_for(&object.address);
-    let pays_itself = is_registry || flags.own_gas;
+    let pays_itself = is_registry || flags.own_gas || method.caller_pays;
     let is_sponsored = !pays_itself && session.prices().is_some();
     if flags.own_gas && session.prices().is_none() {
         say("--own-gas has no effect, because calls are free on this network.");
@@ -94,8 +110,9 @@ pub(super) fn run(
     let effect =
         if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
     if pays_itself {
-        // `None` means that there is no question for the user apart from the price.
-        buy_missing_gas(session, &signer, (None, flags.yes))?;
+        // A key has its gas in one shard. `None` means that there is no question for the user apart
+        // from the price.
+        buy_missing_gas(&session.at(&object.address), &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
     }
     // Tell the user which key signs.
@@ -119,7 +136,7 @@ pub(super) fn run(
     let answer = values::read(&method.returns, &done.answer, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal.to_string() });
     let human = effect.unwrap_or_else(|| text(&method.returns, &answer));
-    Ok(request.answered(Report::new(human, json)))
+    follow(request.answered(Report::new(human, json)), None, Some(Decimal(done.ordinal)))
 }
 
 /// Returns how the terms of the command's open id would begin.

@@ -64,10 +64,7 @@ pub enum Action {
     /// Buy storage or gas for an object or a key. Anybody may pay for it
     Fund(Fund),
     /// Set the rates at which an object spends gas on the calls of its members and of guests
-    ///
-    /// This command does not add members. Only the object's program can do that, in one of its own
-    /// methods. In the chat example, that is `smt-node object call OBJECT sponsor ADDRESS`.
-    Sponsor(Sponsor),
+    Rates(SetRates),
     /// Give up storage that is not in use, or gas, and get the money back
     Release(Release),
     /// Delete an object or a program, and get its deposit back. This also pays out the gas, unless
@@ -83,7 +80,8 @@ pub enum Action {
     Watch(Watch),
     /// Show operations on an object as they run, with what its program logs
     Logs(Logs),
-    /// Write a client for an object or a program, in TypeScript, Python or Rust
+    /// Write a client for an object or a program, in TypeScript, Python or Rust, or for another
+    /// program
     Client(Client),
     /// Run a past operation again and show what it has read and changed
     Replay(Replay),
@@ -261,10 +259,10 @@ pub struct FirstSupplies {
     /// Storage of a new object on a network with prices, in units of 64 KiB [default: 16]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub units: Option<u32>,
-    /// Money to spend on the gas of a new object on a network with prices. This is in base units,
-    /// not in gas. The fee of one payment buys 2,000,000 gas [default: 2,000 fees]
+    /// Money to spend on the gas of a new object on a network with prices. The fee of one
+    /// payment buys 2,000,000 gas [default: 2,000 fees]
     #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
-    pub gas: Option<Amount>,
+    pub gas_money: Option<Amount>,
 }
 
 /// Flags of `object show`.
@@ -280,7 +278,9 @@ pub struct Show {
 
 /// Flags of `object fund`.
 #[derive(Debug, Args)]
-#[command(group(ArgGroup::new("purchase").args(["units", "gas"]).required(true).multiple(true)))]
+#[command(group(
+    ArgGroup::new("purchase").args(["units", "gas_money"]).required(true).multiple(true)
+))]
 pub struct Fund {
     /// Address of an object or a key, or `table` [default: the key that signs]
     #[arg(value_name = "ADDRESS")]
@@ -288,10 +288,10 @@ pub struct Fund {
     /// The total storage that it should have, in units of 64 KiB. Only the missing units are bought
     #[arg(long, value_name = "N")]
     pub units: Option<u32>,
-    /// Money to spend on more gas. This is in base units, not in gas. The fee of one payment buys
-    /// 2,000,000 gas. A key gets its gas in one shard: see --shard
+    /// Money to spend on more gas. The fee of one payment buys 2,000,000 gas. A key gets its gas
+    /// in one shard: see --shard
     #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
-    pub gas: Option<Amount>,
+    pub gas_money: Option<Amount>,
     /// Pay without asking
     #[arg(long)]
     pub yes: bool,
@@ -300,10 +300,10 @@ pub struct Fund {
     pub signer: Signer,
 }
 
-/// Flags of `object sponsor`.
+/// Flags of `object rates`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("rates").args(["member", "guests"]).required(true).multiple(true)))]
-pub struct Sponsor {
+pub struct SetRates {
     /// Address of an object that you own
     #[arg(value_name = "OBJECT")]
     pub object: String,
@@ -411,10 +411,14 @@ pub struct Call {
     /// The id of the call, or of its payment.
     #[command(flatten)]
     pub once: Once,
-    /// Pay for the call with your key's gas, instead of the object's. Calls of the registry always
-    /// do
+    /// Pay for the call with your key's gas, instead of the object's. That needs no flag for the
+    /// registry, and for a method whose caller always pays
     #[arg(long, conflicts_with = "pay")]
     pub own_gas: bool,
+    /// Do not wait for the payments and messages that the call causes. Without this flag, the
+    /// command fails with `message_refused` if one is refused, although the call itself has run
+    #[arg(long)]
+    pub no_wait: bool,
     /// Show what the call would answer and cost, without making it
     #[arg(long, conflicts_with = "pay", requires = "method")]
     pub simulate: bool,
@@ -422,8 +426,8 @@ pub struct Call {
     /// over or removes an object
     #[arg(long)]
     pub yes: bool,
-    /// Longest time to wait, in seconds, including any wait for the object's gas rate. If the
-    /// outcome is not known by then, repeat the command to continue the same call
+    /// Longest time to wait for the call, and then for its messages, in seconds. If the outcome is
+    /// not known by then, repeat the command to continue the same call
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub timeout: u32,
     /// The key that signs.

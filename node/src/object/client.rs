@@ -70,6 +70,12 @@ fn write_client(flags: &Client, description: &Description, place: &str) -> Resul
         confirm_replacing(&path, &code, (label, &source), flags.yes)?;
     }
     write(out, &file, format!("{code}{label}{source}\n"))?;
+    if matches!(language, Language::Program) {
+        let module = file.trim_end_matches(".rs");
+        let human =
+            format!("{} has the handles of {name}. Next, add `mod {module};`", path.display());
+        return Ok(Report::new(human, json!({ "file": path })));
+    }
 
     let (copy, is_copied) = (copy_in(out, language), matches!(library, Library::Copy));
     if is_copied {
@@ -147,6 +153,7 @@ fn has_package(out: &Path, language: Language) -> bool {
         Language::Typescript => npm_has(folder, &copy),
         Language::Python => python_has(folder),
         Language::Rust => cargo_has(folder, &copy),
+        Language::Program => Some(true),
     });
     found.unwrap_or(false)
 }

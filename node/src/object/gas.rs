@@ -1,4 +1,4 @@
-//! Reports the gas of objects and keys, and implements `object sponsor`.
+//! Reports the gas of objects and keys, and implements `object rates`.
 //!
 //! An object pays for its callers' gas up to a *rate* per second. It has one rate for each
 //! *member*, whom its program names, and one for all other callers together, the *guests*.
@@ -12,7 +12,7 @@
 //!
 //! A *sealed* object can never be upgraded or removed, and its rates can only rise.
 
-use super::cli::Sponsor;
+use super::cli::SetRates;
 use super::operate::Signing;
 use super::purchase::{buy_missing_gas, gas_for};
 use super::registry::{bytes, call, check_owner};
@@ -102,9 +102,11 @@ pub(super) fn describe(
                      each; {CAVEAT}"
                 ),
             ),
-            ("kept", format!("{} gas, which guests cannot spend", info.kept.0.min(info.balance.0))),
             ("rates", rates_text(Rates { member: info.member_rate.0, guests: info.guests_rate.0 })),
         ]);
+        if let kept @ 1.. = info.kept.0.min(info.balance.0) {
+            lines.push(("kept", format!("{kept} gas for members, which guests cannot spend")));
+        }
     }
     if info.sponsor != info.address {
         lines.push(("sponsor", format!("{}, whose gas and rates these are", info.sponsor.0)));
@@ -184,7 +186,7 @@ fn waiting_causes(info: &GasInfo, refill: &str) -> Vec<String> {
     for (_, callers, flag) in rates.into_iter().filter(|(rate, ..)| *rate == 0) {
         causes.push(format!(
             "calls that {callers} have scheduled wait while their rate is 0. The owner can raise \
-             it: smt-node object sponsor {} --{flag} GAS",
+             it: smt-node object rates {} --{flag} GAS",
             one_line(&info.sponsor.0)
         ));
     }
@@ -199,7 +201,7 @@ fn refill_advice(session: &Session, info: &GasInfo) -> String {
     let price =
         session.price_of_gas(FIRST_GAS).map_or("MONEY".to_owned(), |price| price.to_string());
     format!(
-        "Anybody can refill it: smt-node object fund {} --gas {price}",
+        "Anybody can refill it: smt-node object fund {} --gas-money {price}",
         one_line(&info.sponsor.0)
     )
 }
@@ -242,7 +244,7 @@ pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) 
         // The node recommends `object fund` if the balance is too low, as opposed to the rate.
         None if failure.message.contains("object fund") => refill_advice(session, &info),
         None => format!(
-            "Its owner can raise the rate with `smt-node object sponsor {}`.",
+            "Its owner can raise the rate with `smt-node object rates {}`.",
             one_line(&info.sponsor.0)
         ),
     };
@@ -257,12 +259,12 @@ fn rates_text(Rates { member, guests }: Rates) -> String {
     format!("{member} gas a second for each member, and {guests} for all guests together")
 }
 
-/// Runs `object sponsor`: sets the rates of an object that the signer owns. A rate that is not
+/// Runs `object rates`: sets the rates of an object that the signer owns. A rate that is not
 /// given stays unchanged. Asks for confirmation if the object is sealed.
-pub(super) fn sponsor(
+pub(super) fn change_rates(
     session: &Session,
     signer: &Signing,
-    flags: &Sponsor,
+    flags: &SetRates,
 ) -> Result<Report, Failure> {
     session.need_prices()?;
     let object = session.find(&flags.object)?;
@@ -318,7 +320,7 @@ pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), 
     if sponsor != address {
         say(&format!(
             "The object uses the gas of {sponsor}. Afterwards it needs its own: `object fund \
-             {address} --gas MONEY`."
+             {address} --gas-money MONEY`."
         ));
     }
     Ok(())
@@ -347,7 +349,7 @@ mod tests {
                 waits_for_gas: true,
             };
             let text = waiting_causes(&info, "refill").join("\n");
-            let remedies = ["refill", "sponsor parent --member", "sponsor parent --guests"];
+            let remedies = ["refill", "rates parent --member", "rates parent --guests"];
             assert_eq!(remedies.map(|remedy| text.contains(remedy)), expected, "{text}");
         }
     }

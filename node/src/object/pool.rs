@@ -127,12 +127,7 @@ fn missing_supplies(session: &Session, pool: &Address, key: &KeyFile) -> Result<
         return Ok(Supplies::default());
     }
     let units = first_units(key.parts().len()).saturating_sub(session.quota(pool)?.units);
-    Ok(Supplies {
-        units,
-        // `kept` is a reserve that is set to half of the gas added to an object. Unlike the
-        // balance, it does not fall with each call, so it shows whether the first gas has arrived.
-        gas: if session.gas(pool)?.kept.0 < FIRST_GAS / 2 { FIRST_GAS } else { 0 },
-    })
+    Ok(Supplies { units, gas: if session.gas(pool)?.balance.0 == 0 { FIRST_GAS } else { 0 } })
 }
 
 /// Uploads the parts of the proving key that the pool still lacks, one operation for each.

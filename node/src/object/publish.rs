@@ -168,14 +168,13 @@ fn create_from(
     session: &Session,
     signer: &Signing,
     (module, arguments): (&[u8], &[String]),
-    FirstSupplies { units, gas }: &FirstSupplies,
+    FirstSupplies { units, gas_money: gas }: &FirstSupplies,
     yes: bool,
 ) -> Result<Report, Failure> {
     let arguments = init_arguments(session, module, arguments)?;
     if session.prices().is_none() && (units.is_some() || gas.is_some()) {
-        say(
-            "--units and --gas have no effect, because storage and calls are free on this network.",
-        );
+        say("--units and --gas-money have no effect, because storage and calls are free on this \
+             network.");
     }
     let supplies =
         Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::initial_gas(session, *gas)? };

@@ -277,13 +277,11 @@ impl Purchase {
         };
         let units =
             self.storage.map(|(_, target)| format!(" --units {target}")).unwrap_or_default();
-        let gas = self.gas.map(|amount| format!(" --gas {amount}")).unwrap_or_default();
-        let unit =
-            if self.gas.is_some() { "\n--gas takes an amount of money, not of gas." } else { "" };
+        let gas = self.gas.map(|amount| format!(" --gas-money {amount}")).unwrap_or_default();
         let text = format!(
             "the key {key} has too little money to pay {total}, so nothing was bought. Send it \
              money{faucet}, use another key, or let somebody else pay: \
-             smt-node object fund {holder}{units}{gas} --from NAME{unit}"
+             smt-node object fund {holder}{units}{gas} --from NAME"
         );
         Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text)
     }
@@ -300,7 +298,7 @@ pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result
     if gas < least {
         let price = session.price_of_gas(least)?;
         return Err(usage(format!(
-            "--gas must be at least {price}, because a refill has to leave {LEAST_GAS} gas"
+            "--gas-money must be at least {price}, because a refill has to leave {LEAST_GAS} gas"
         )));
     }
     Ok(gas)

@@ -46,7 +46,7 @@ fn subject(action: &Action) -> Option<&String> {
         Action::Show(flags) => flags.holder.as_ref(),
         Action::Fund(flags) => flags.holder.as_ref(),
         Action::Release(flags) => flags.holder.as_ref(),
-        Action::Sponsor(flags) => Some(&flags.object),
+        Action::Rates(flags) => Some(&flags.object),
         Action::Remove(flags) => Some(&flags.name),
         Action::HandOver(flags) => Some(&flags.object),
         Action::Retry(flags) => Some(&flags.object),

@@ -62,6 +62,7 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
         let info = &object.info;
         let sealed = if info.sealed { ", sealed" } else { "" };
         lines.push(("name", object.description.name.clone()));
+        lines.extend(super::assets::line(session, object));
         lines.extend(info.program.map(|program| ("program", program.to_string())));
         lines.extend(info.owner.as_ref().map(|owner| ("owner", format!("{}{sealed}", owner.0))));
         lines.push(("balance", info.balance.0.to_string()));
@@ -145,7 +146,7 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
             say("The quota is large enough already: --units is the total, not what to add.");
         }
     }
-    if let Some(amount) = flags.gas {
+    if let Some(amount) = flags.gas_money {
         if holder == session.registry_for(&holder) {
             return Err(usage(
                 "the registry's callers pay for themselves: leave out the address to buy gas for \

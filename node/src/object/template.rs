@@ -17,13 +17,13 @@ macro_rules! files {
 const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// The files of the Python client library.
-const PYTHON: [(&str, &str); 39] = files!("../../../sdk/python/smt_client/", "smt_client/":
+const PYTHON: [(&str, &str); 40] = files!("../../../sdk/python/smt_client/", "smt_client/":
     "__init__.py" "babyjub.py" "background.py" "blocking.py" "calls.py" "channel.py" "clock.py"
     "codec.py" "committee.py" "connection.py" "download.py" "endpoints.py" "error.py" "evidence.py"
     "form.py" "gas.py" "history.py" "history_receipt.py" "key.py" "login.py" "network.py"
     "object.py" "operation.py" "page.py" "patch.py" "payment.py" "poseidon.py" "presence.py"
     "proofs.py" "py.typed" "registry.py" "reply.py" "request.py" "requirements.txt" "sender.py"
-    "stream.py" "verdict.py" "wallet.py" "watchdog.py"
+    "stream.py" "trace.py" "verdict.py" "wallet.py" "watchdog.py"
 );
 /// The files of the TypeScript client library.
 const TYPESCRIPT: [(&str, &str); 5] = [
@@ -51,6 +51,7 @@ pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
         Language::Typescript => &TYPESCRIPT[..],
         Language::Python => &PYTHON[..],
         Language::Rust => return smt_codegen::rust_library(),
+        Language::Program => &[],
     };
     files.iter().map(|(path, text)| ((*path).to_owned(), (*text).into())).collect()
 }

@@ -289,7 +289,7 @@ fn payee_of(keyring: &Keyring, text: &str) -> Result<Address, Failure> {
     match account_of(keyring, text) {
         Err(failure) if text == "registry" && failure.kind == "unknown_key" => Err(bad_address(
             "the wallet cannot pay `registry` by name; to buy storage or gas, run: smt-node \
-             object fund [ADDRESS] --units N or --gas MONEY",
+             object fund [ADDRESS] --units N or --gas-money MONEY",
         )),
         found => found,
     }

@@ -131,7 +131,7 @@ fn development_keys_manage_an_object_through_the_endpoints_of_other_shards() {
     let [object, program] = ["object", "program"].map(|field| made[field].as_str().unwrap());
     let second = by("dev0", &format!("create {program}"))["object"].as_str().unwrap().to_owned();
     by("dev3", "call table put colour red --own-gas --shard 2");
-    by("dev0", &format!("sponsor {object} --guests 0"));
+    by("dev0", &format!("rates {object} --guests 0"));
     by("dev0", &format!("publish {chat2} --upgrade {object}"));
     by("dev0", &format!("release {object} --gas"));
     by("dev0", &format!("call registry hand_over {object} dev4"));

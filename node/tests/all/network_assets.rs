@@ -26,6 +26,13 @@ const OWED: u32 = 3;
 const CLAIM: u32 = 4;
 const RECEIVE: u32 = 1000;
 
+// The methods of the inscriptions.
+const CONTENT: u32 = 5;
+const INSCRIPTION: u32 = 10;
+const INSCRIBE: u32 = 12;
+const OFFER: u32 = 13;
+const BUY: u32 = 14;
+
 /// A connection to all replicas of a shard.
 fn connect(net: &Net, shard: ShardAddress) -> Connection {
     Connection::new(net.of(shard).map(|at| at.client.url())).unwrap().with_timeout(LONG)
@@ -109,7 +116,7 @@ fn flooder([gold, silver, exchange]: [Address; 3], thief: Address) -> Vec<u8> {
             ],
         ),
         (gold, TRANSFER, vec![thief.clone(), amount.clone()]),
-        (silver, 5, vec![reply(Cbor::Null), thief.clone(), thief, amount]),
+        (silver, 10, vec![reply(Cbor::Null), thief.clone(), thief, amount]),
     ];
     let (mut memory, mut sends) = (Vec::new(), String::new());
     for (to, method, arguments) in junk {
@@ -245,8 +252,8 @@ fn of_two_buyers_one_gets_the_inscription_and_the_other_the_money_back() {
     let seller = Key::from(net.person(shards[1], 1).key.clone());
     let market = Deployed::new(connect(net, shards[0]), &Key::make(), &module, &[]);
     let content = Bytes(b"a poem".into());
-    let number: u64 = market.call(&seller, 5, &[&content]).unwrap();
-    market.call::<()>(&seller, 6, &[&number, &Some(PRICE)]).unwrap();
+    let number: u64 = market.call(&seller, INSCRIBE, &[&content]).unwrap();
+    market.call::<()>(&seller, OFFER, &[&number, &Some(PRICE)]).unwrap();
 
     let buyers = [1, 2].map(|shard| net.person(shards[shard], 0));
     let outcomes = std::thread::scope(|scope| {
@@ -254,16 +261,17 @@ fn of_two_buyers_one_gets_the_inscription_and_the_other_the_money_back() {
             let connection = connect(net, buyer.shard);
             let shop =
                 SharedObject::new(&connection, market.address, Some(&Key::from(buyer.key.clone())));
-            scope.spawn(move || shop.change_paying::<()>(7, &[&number], PRICE))
+            scope.spawn(move || shop.change_paying::<()>(BUY, &[&number], PRICE))
         });
         races.map(|race| race.join().unwrap())
     });
     let winner = outcomes.iter().position(Result::is_ok).unwrap_or_else(|| panic!("{outcomes:?}"));
     let refusal = outcomes[1 - winner].as_ref().unwrap_err();
     assert!(refusal.refused && refusal.kind == "not_for_sale", "{refusal}");
-    let (_, _, holder, price): (u64, Address, Address, Option<u64>) = market.read(1, &[&number]);
+    let (_, _, holder, price): (u64, Address, Address, Option<u64>) =
+        market.read(INSCRIPTION, &[&number]);
     assert_eq!(
-        (holder.raw(), price, market.read(2, &[&number])),
+        (holder.raw(), price, market.read(CONTENT, &[&number])),
         (buyers[winner].address, None, content)
     );
     net.endpoints[0].expect_account(buyers[winner], net.start_balance - PRICE, 1);
@@ -312,9 +320,15 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
         |_| {},
     );
     let net = Process::net(&process.ready());
-    let connection = connect(&net, ShardAddress::ROOT);
+    let connection = connect(&net, ShardAddress::ROOT).with_own_gas();
     let [owner, ann] = net.pair(ShardAddress::ROOT).map(|person| Key::from(person.key));
-    let (key_file, stranger) = (folder.path().join("owner.key"), Key::make());
+    let with_gas = |key: Key, fees: u64| {
+        let wallet = Wallet::new(&connection, &ann);
+        wallet.buy_gas(address(&key), fees * wallet.fee().unwrap(), None).unwrap();
+        key
+    };
+    let [owner, ann, stranger] = [owner, ann.clone(), Key::make()].map(|key| with_gas(key, 1_000));
+    let key_file = folder.path().join("owner.key");
     smt_base::durable::create(&key_file, owner.export().as_bytes()).unwrap();
     let deploy = |name: &str, units: &str, init: &[&str]| {
         let (module, flags) =
@@ -350,6 +364,7 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
     fill(|| give(&silver, &stranger, &Key::make(), 1));
     swap(&gold, &ann);
     let is_refused = |trader: Key| {
+        let trader = with_gas(trader, 70);
         give(&gold, &stranger, &trader, 1_000).unwrap();
         swap(&gold, &trader);
         gold.tokens_of(address(&trader)) == 1_000
@@ -384,12 +399,12 @@ fn strangers_who_fill_the_storage_lock_no_tokens_and_no_money() {
     let (_, _, held, _, stage, _): (Address, Address, u64, u64, u8, u64) = escrow.read(1, &[&0u32]);
     assert_eq!((held, stage, &escrow.info()["balance"]), (7 * fee, 1, &json!(held.to_string())));
 
-    let inscribe = |author: &Key| market.call::<u64>(author, 5, &[&Bytes(vec![1])]);
+    let inscribe = |author: &Key| market.call::<u64>(author, INSCRIBE, &[&Bytes(vec![1])]);
     let number = inscribe(&owner).unwrap();
-    market.call::<()>(&owner, 6, &[&number, &Some(700u64)]).unwrap();
+    market.call::<()>(&owner, OFFER, &[&number, &Some(700u64)]).unwrap();
     fill(|| inscribe(&stranger));
     SharedObject::new(&connection, market.address, Some(&ann))
-        .change_paying::<()>(7, &[&number], 700 + fee)
+        .change_paying::<()>(BUY, &[&number], 700 + fee)
         .unwrap();
-    market.call::<()>(&ann, 8, &[&number, &address(&owner)]).unwrap();
+    market.call::<()>(&ann, TRANSFER, &[&address(&owner), &number]).unwrap();
 }

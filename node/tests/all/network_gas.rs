@@ -99,21 +99,21 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         let least = 64 * fee;
         assert!(
             owner
-                .fails(&format!("{publish} --gas {}", least - 1), "usage")
+                .fails(&format!("{publish} --gas-money {}", least - 1), "usage")
                 .contains(&format!("at least {least}"))
         );
         assert!(
             owner
-                .fails(&format!("{publish} --gas {start}"), "insufficient_funds")
-                .contains("not of gas")
+                .fails(&format!("{publish} --gas-money {start}"), "insufficient_funds")
+                .contains("nothing was bought")
         );
         assert_eq!(balance(), start, "not even the storage was bought");
 
         // An interrupted command leaves what it has bought with the key, like this.
-        owner.done(&format!("fund --gas {} --units 40 --yes", 3_000 * fee));
+        owner.done(&format!("fund --gas-money {} --units 40 --yes", 3_000 * fee));
         let (before, made) = (balance(), owner.done(&publish));
         assert_eq!(balance(), before, "the key had all that it needs");
-        assert_eq!(made["gas"]["calls"], json!({ "members": "20000", "guests": "10000" }));
+        assert_eq!(made["gas"]["calls"], json!({ "members": "20000", "guests": "20000" }));
         let counter = text(&made["object"]);
         let (add, gas) = (format!("call {counter} add 2"), || {
             guest.done(&format!("show {counter}"))["gas"].clone()
@@ -128,9 +128,9 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         assert_eq!(number(&gas()["methods"]["add"]), cost);
         assert!(cost.abs_diff(number(&simulated["gas"])) < cost / 10, "{cost}, {simulated}");
 
-        payer.fails(&format!("sponsor {counter} --guests 0 --yes"), "not_owner");
-        assert_eq!(owner.done(&format!("sponsor {counter} --guests 0"))["member_rate"], "1000000");
-        assert!(guest.fails(&add, "no_gas").contains("object sponsor"));
+        payer.fails(&format!("rates {counter} --guests 0 --yes"), "not_owner");
+        assert_eq!(owner.done(&format!("rates {counter} --guests 0"))["member_rate"], "1000000");
+        assert!(guest.fails(&add, "no_gas").contains("object rates"));
         assert_eq!(gas()["calls"]["guests"], "0");
         assert!(text(&warning(&guest)).contains("no gas for guests") && warning(&owner).is_null());
         let (own, left) = (format!("{add} --own-gas"), gas()["balance"].clone());
@@ -144,21 +144,28 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         assert!(guest.fails("call table put colour red", "no_gas").contains("object fund"));
         payer.fails("call table put colour red", "no_gas");
         payer.done("call table put colour red --own-gas");
-        payer.fails("fund registry --gas 500000 --yes", "usage");
-        payer.done("fund table --gas 500000 --yes");
+        payer.fails("fund registry --gas-money 500000 --yes", "usage");
+        payer.done("fund table --gas-money 500000 --yes");
         guest.done("call table put shape round");
 
         owner.done(&format!("release {counter} --gas"));
-        let (refusal, refill) =
-            (owner.fails(&add, "no_gas"), format!("object fund {counter} --gas {}", 2_000 * fee));
+        let (refusal, refill) = (
+            owner.fails(&add, "no_gas"),
+            format!("object fund {counter} --gas-money {}", 2_000 * fee),
+        );
         assert!(refusal.contains(&refill) && refusal.matches(" pay ").count() == 1, "{refusal}");
         assert!(text(&warning(&owner)).contains(&refill));
-        assert!(owner.prints(&format!("fund {counter}")).1.contains("<--units <N>|--gas <MONEY>>"));
+        assert!(
+            owner
+                .prints(&format!("fund {counter}"))
+                .1
+                .contains("<--units <N>|--gas-money <MONEY>>")
+        );
         let first = owner.run(&add);
         assert!(refusal.contains(text(&first["request_id"])), "a repeat has the same id: {first}");
         owner.fails(&format!("call {counter} add 100"), "no_gas");
         for total in [200, 400] {
-            let funded = payer.done(&format!("fund {counter} --gas {} --yes", 200 * fee));
+            let funded = payer.done(&format!("fund {counter} --gas-money {} --yes", 200 * fee));
             assert_eq!(number(&funded["gas"]["balance"]), total * FEE_GAS);
         }
         // The repeat runs the first call, and the call that was given up does not run.
@@ -173,8 +180,8 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         assert_eq!(owner.done("release --gas")["paid"], "0");
         owner.done(&format!("call registry seal {counter} --yes"));
         owner.fails(&format!("release {counter} --gas"), "sealed");
-        owner.fails(&format!("sponsor {counter} --member 5 --yes"), "sealed");
-        owner.fails(&format!("sponsor {counter} --guests 5"), "usage");
+        owner.fails(&format!("rates {counter} --member 5 --yes"), "sealed");
+        owner.fails(&format!("rates {counter} --guests 5"), "usage");
     });
 }
 
@@ -184,7 +191,7 @@ fn objects_of_others_pay_for_a_program_so_its_publisher_gets_everything_back() {
     on_a_priced_network(|net, fee| {
         let (publisher, other) = (User::funded(net, 0), User::funded(net, 1));
         let [chat, chat2] = ["chat", "chat2"].map(|name| module(name).display().to_string());
-        let made = publisher.done(&format!("publish {chat} --units 1 --gas 0 --yes"));
+        let made = publisher.done(&format!("publish {chat} --units 1 --gas-money 0 --yes"));
         let (room, program) = (text(&made["object"]), text(&made["program"]));
         let copy = other.done(&format!("create {program} --units 2 --yes"));
         let copy = text(&copy["object"]);
@@ -228,7 +235,7 @@ fn a_user_learns_that_a_rate_or_the_storage_runs_out() {
         // At this rate, one call takes about ten seconds to repay, and the burst covers only the
         // first.
         let cost = number(&guest.done(&format!("{add} --simulate"))["gas"]);
-        owner.done(&format!("sponsor {counter} --guests {}", cost / 10));
+        owner.done(&format!("rates {counter} --guests {}", cost / 10));
         let hasty = format!("{add} --timeout 3");
         let refused =
             (0..9).map(|_| guest.run(&hasty)).find(|answer| answer["ok"] == false).unwrap();
@@ -258,7 +265,8 @@ fn a_repeated_purchase_continues_a_payment_whose_money_has_left() {
     on_a_priced_network(|net, fee| {
         let balance =
             || net.endpoints[0].account(net.person(ShardAddress::ROOT, 0)).unwrap().balance.0;
-        let (user, fund) = (User::funded(net, 0), format!("fund --gas {} --yes", balance() - fee));
+        let (user, fund) =
+            (User::funded(net, 0), format!("fund --gas-money {} --yes", balance() - fee));
         // A command that cannot print its outcome leaves its id open.
         let full = std::fs::File::create("/dev/full").unwrap();
         assert!(!user.command(&fund).stdout(full).status().unwrap().success());

@@ -119,10 +119,7 @@ fn a_sponsor_pays_only_for_guests_calls_that_pass_their_trial() {
 
     buy(&net, at, 0, &table);
     let full = gas(at, &table);
-    assert_eq!(
-        (full.balance.0, full.kept.0, &full.sponsor),
-        (FEES * FEE_GAS, FEES * FEE_GAS / 2, &table)
-    );
+    assert_eq!((full.balance.0, full.kept.0, &full.sponsor), (FEES * FEE_GAS, 0, &table));
     assert_eq!(full.guests_allowance.0, 10 * full.guests_rate.0 + CALL_GAS);
     let method = KeyValue::method("add").unwrap();
     let query = SimulateQuery {

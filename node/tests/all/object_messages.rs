@@ -227,7 +227,9 @@ fn a_failed_reply_is_shown_and_anybody_can_run_it_again() {
 
     // The other trader refuses the money, and the reply method fails while the balance is even.
     owner.output(&format!("object call {one} take 0 KEY --pay 100"), 0);
-    owner.output(&format!("object call {one} offer {two} 6 1 1 KEY"), 0);
+    let tree =
+        ["message `take` of 6", "refused, on_request", "reply `offered`", "failed, on_request"];
+    owner.sees(&format!("object call {one} offer {two} 6 1 1 KEY"), 1, &tree);
     let failed = eventually("a failed reply", LONG, || {
         owner.json(&show, 0)["object"]["failed_replies"][0]["number"]
             .as_str()
@@ -256,6 +258,50 @@ fn a_failed_reply_is_shown_and_anybody_can_run_it_again() {
         "call within an operation of another object: relay",
     ];
     owner.sees(&format!("object logs {one} --once"), 0, &lines);
+}
+
+#[test]
+fn a_call_waits_for_all_that_it_causes_in_any_shard_and_reports_a_refusal() {
+    let mut local = Local::start(3, 4, 200);
+    let (net, shards) = (local.net.clone(), local.net.shards());
+    let user = User::new(net.person(shards[0], 0), net.at(node(shards[1], 0)).client.url());
+    let gold = user.publish("token", "Gold 100000 GLD 2 --shard 0");
+    let silver = user.publish("token", "Silver 100000 --shard 1");
+    let exchange = user.publish("exchange", &format!("{gold} {silver} --shard 2"));
+    user.sees(&format!("object show {gold}"), 0, &["a supply of 1000 GLD, named Gold"]);
+    let offer = |token: &str, memo: &str| {
+        format!("object call {token} transfer_and_call {exchange} 1000 {memo} KEY")
+    };
+    for token in [&gold, &silver] {
+        user.output(&offer(token, "reserve"), 0);
+    }
+
+    let swap = user.json(&offer(&gold, "1"), 0);
+    let steps = swap["trace"]["steps"].as_array().unwrap();
+    let places: Vec<_> = steps.iter().map(|step| step["to"].as_str().unwrap()).collect();
+    assert_eq!(places, [&exchange, &gold, &silver, &exchange]);
+    assert_eq!(
+        user.get(&format!("object call {silver} balance {}", user.address), "answer"),
+        "99499"
+    );
+    let refused = user.json(&offer(&gold, "1000"), 1);
+    assert_eq!([&refused["kind"], &refused["refusal"]], ["message_refused", "price_moved"]);
+    user.sees(&format!("object call {gold} balance {}", user.address), 0, &["980 GLD", "98000"]);
+
+    let message = refused["trace"]["steps"][0]["id"].clone();
+    let connection = Connection::new([&user.url]).unwrap();
+    let own = connection.insist("smt_getTrace", &json!({ "object": exchange, "id": message }));
+    assert_eq!(own.unwrap()["refusal"]["kind"], "price_moved");
+    // With this little gas, the exchange fails after it has named a reply method.
+    assert_eq!(user.json(&offer(&gold, "1 300000"), 1)["refusal"], "no_gas");
+    assert_eq!(user.json(&offer(&gold, "1 100000"), 1)["refusal"], "out_of_fuel");
+
+    // While the exchange's shard is down, the command cannot finish, and does not call again.
+    (0..2).for_each(|seat| local.stop(node(shards[2], seat)));
+    let stuck = format!("{} --timeout 3", offer(&gold, "2"));
+    let [first, second] = [(); 2].map(|()| user.json(&stuck, 3));
+    assert_eq!([&first["kind"], &first["id"]], [&json!("messages_pending"), &second["id"]]);
+    assert_eq!(user.json(&format!("{stuck} --no-wait"), 0)["id"], first["id"]);
 }
 
 #[test]

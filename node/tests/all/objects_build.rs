@@ -220,3 +220,61 @@ fn develop(flags: &[&str]) -> String {
     until("the network's end", &mut || network.try_wait().unwrap().is_some());
     read("log")
 }
+
+/// A program that uses the token's crate, the handles that are generated from its folder, and those
+/// of a description with awkward names. `MISTAKE` stands for one more statement.
+const SHOP: &str = r#"
+use smt_object::*;
+mod awkward;
+mod token_client;
+
+#[shared_object]
+pub struct Shop {}
+
+#[shared_object]
+impl Shop {
+    #[mutator(1)]
+    pub fn order(&mut self, at: Address, count: u64) -> Result<String> {
+        send(at, gold::Token::BALANCE, (at,)).then(Self::COUNTED, (at, count));
+        MISTAKE;
+        Ok(call(at, token_client::Token::METADATA, ())?.symbol)
+    }
+
+    #[reply(2)]
+    fn counted(&mut self, _reply: Result<u64>, _at: Address, _count: u64) {}
+}
+"#;
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_wrong_method_argument_or_reply_is_a_compiler_error_that_names_it() {
+    let top = tempfile::tempdir().unwrap();
+    let (top, shop) = (top.path(), top.path().join("shop"));
+    write(top, "Cargo.toml", "[workspace]\nresolver = '3'\n");
+    for line in
+        ["new gold --template token", "new shop", "client gold --language program --out shop/src"]
+    {
+        smt_harness::output(object(top).args(line.split(' ')).current_dir(top)).unwrap();
+    }
+    let mut cargo = Command::new("cargo");
+    smt_harness::output(cargo.args(["add", "--offline", "--path", "../gold"]).current_dir(&shop))
+        .unwrap();
+    write(&shop, "src/awkward.rs", include_str!("../../../sdk/cases/generated/awkward.program.rs"));
+    for (mistake, named) in [
+        ("", "Shop has "),
+        ("send(at, gold::Token::BALANCES, (at,))", "named `BALANCES`"),
+        ("send(at, token_client::Token::TRANSFER, (count, at))", "expected `Address`, found `u64`"),
+        ("pay(at, 1, \"\").then(Self::COUNTED, (at, count))", "the message is answered with `()`"),
+        (
+            "send(at, gold::Token::SUPPLY, ()).then(Self::COUNTED, (count, at))",
+            "expected `Address`",
+        ),
+        ("send_paying(at, 1, gold::Token::SUPPLY, ())", "NotPayable"),
+        ("send(at, Self::COUNTED, (at, count))", "ReplyHandle"),
+        ("schedule(0, gold::Token::SUPPLY, ())", "can_schedule_only_its_own_methods"),
+    ] {
+        fs::write(shop.join("src/lib.rs"), SHOP.replace("MISTAKE", mistake)).unwrap();
+        let printed = build(top, &shop);
+        assert!(printed.contains(named), "{mistake}: {printed}");
+    }
+}

@@ -68,6 +68,7 @@ impl Backend for Examples {
         get_object_proof: ObjectProofQuery => Proof,
         get_payment_proof: ById => PaymentProof,
         get_seq_proof: ById => SeqProof,
+        get_trace: TraceQuery => Trace,
         get_outcome: OutcomeQuery => MessageOutcome,
         get_history_receipt: RecordQuery => ReceiptReply,
         get_link: LinkQuery => Link,
@@ -318,7 +319,7 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
     for row in METHODS {
         let mut params = (row.params.example)();
         // An example has every optional field, but some exclude each other.
-        for (kept, excluded) in [("after", "before"), ("epoch", "cursor")] {
+        for (kept, excluded) in [("after", "before"), ("epoch", "cursor"), ("id", "ordinal")] {
             if let Some(fields) = params.as_object_mut().filter(|it| it.contains_key(kept)) {
                 fields.remove(excluded);
             }

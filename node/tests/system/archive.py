@@ -349,7 +349,7 @@ def outlast_faults(folder, options):
         "owner.key",
         "--units",
         512,
-        "--gas",
+        "--gas-money",
         10**7,
         "--yes",
         "--json",

@@ -1033,7 +1033,7 @@ def growth(stack, options):
     ]
     user.run(f"smt-node wallet receipt {paid} --out old.receipt")
     table = launcher.call(net.urls["0"][0], "smt_nodeInfo")["object"]
-    user.run(f"smt-node object fund {table} --gas 100000 --from alice --yes")
+    user.run(f"smt-node object fund {table} --gas-money 100000 --from alice --yes")
     call(f"{table} put old 1")
     tournament = publish("tournament.wasm", "1")
     call(f"{tournament} announce 1000 {int(time.time() + 25) * 1000}")
@@ -1090,7 +1090,7 @@ def growth(stack, options):
     )
     user.run("smt-node wallet unshield --from bob --to bob --amount 1000")
     check(True, "an old note pays in private, and its money leaves the pool")
-    user.run(f"smt-node object fund {table} --units 2 --gas 100000 --from alice --yes")
+    user.run(f"smt-node object fund {table} --units 2 --gas-money 100000 --from alice --yes")
     call(f"{table} put new 2")
     check(
         [call(f"{table} get {key}").strip('"') for key in ("old", "new")] == ["1", "2"],

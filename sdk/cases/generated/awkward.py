@@ -150,8 +150,8 @@ class Array(SharedObject):
     def property_presence(self) -> smt_client.Presence[None]:
         return smt_client.Presence(self, t.unit)
 
-    def create(self, *, id: str | None = None, timeout: float | None = None) -> None:
-        return self.change(40, t.tuple(), [], t.unit, id=id, timeout=timeout)
+    def create(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return self.change(40, t.tuple(), [], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
     def property(self) -> Answer[None]:
         return self.ask(41, t.tuple(), [], t.unit)
@@ -160,11 +160,11 @@ class Array(SharedObject):
         """The sum."""
         return self.ask(1, t.tuple(), [], t.i32)
 
-    def add(self, t_: int, *, id: str | None = None, timeout: float | None = None) -> int:
-        return self.change(2, t.tuple(t.i32), [t_], t.i32, id=id, timeout=timeout)
+    def add(self, t_: int, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> int:
+        return self.change(2, t.tuple(t.i32), [t_], t.i32, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def change_(self, *, id: str | None = None, timeout: float | None = None) -> None:
-        return self.change(3, t.tuple(), [], t.unit, id=id, timeout=timeout)
+    def change_(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return self.change(3, t.tuple(), [], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
     def then(self) -> Answer[Address | None]:
         return self.ask(4, t.tuple(), [], t.option(t.address))
@@ -172,36 +172,36 @@ class Array(SharedObject):
     def constructor(self) -> Answer[Tuple[int, int]]:
         return self.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64))
 
-    def set_name(self, new: str, new_: str, *, id: str | None = None, timeout: float | None = None) -> None:
-        return self.change(6, t.tuple(t.string, t.string), [new, new_], t.unit, id=id, timeout=timeout)
+    def set_name(self, new: str, new_: str, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return self.change(6, t.tuple(t.string, t.string), [new, new_], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def set_name_(self, *, id: str | None = None, timeout: float | None = None) -> None:
-        return self.change(7, t.tuple(), [], t.unit, id=id, timeout=timeout)
+    def set_name_(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return self.change(7, t.tuple(), [], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def change_paying_(self, pay_: int, idempotency_key: PayingOptions, *, pay: int = 0, id: str | None = None, timeout: float | None = None) -> CreateOptions:
-        return self.change_paying(42, t.tuple(t.u64, t.record(PayingOptions)), [pay_, idempotency_key], t.record(CreateOptions), pay=pay, id=id, timeout=timeout)
+    def change_paying_(self, pay_: int, idempotency_key: PayingOptions, *, pay: int = 0, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> CreateOptions:
+        return self.change_paying(42, t.tuple(t.u64, t.record(PayingOptions)), [pay_, idempotency_key], t.record(CreateOptions), pay=pay, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def to_json(self, *, id: str | None = None, timeout: float | None = None) -> Tuple[()]:
+    def to_json(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> Tuple[()]:
         """injected()"""
-        return self.change(10, t.tuple(), [], t.tuple(), id=id, timeout=timeout)
+        return self.change(10, t.tuple(), [], t.tuple(), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def del_(self, *, id: str | None = None, timeout: float | None = None) -> Tuple[bytes]:
+    def del_(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> Tuple[bytes]:
         """``` injected!(); ```"""
-        return self.change(11, t.tuple(), [], t.tuple(t.bytes), id=id, timeout=timeout)
+        return self.change(11, t.tuple(), [], t.tuple(t.bytes), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def clone(self, *, id: str | None = None, timeout: float | None = None) -> Ok:
+    def clone(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> Ok:
         """@ts-expect-error <script>"""
-        return self.change(12, t.tuple(), [], t.record(Ok), id=id, timeout=timeout)
+        return self.change(12, t.tuple(), [], t.record(Ok), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_66: None_, 名_: 名) -> Answer[Vec]:
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_67: None_, 名_: 名) -> Answer[Vec]:
         """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
-        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_66, 名_], t.record(Vec, t.list(t.u8)))
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_67, 名_], t.record(Vec, t.list(t.u8)))
 
     def map(self, set: List[Set_], dict: Dict[Tuple[bytes, Dict_], Map], array: List[Uint8Array]) -> Answer[Shared]:
         return self.ask(30, t.tuple(t.list(t.record(Set_, t.list(t.tuple(t.f32, t.char)))), t.map(t.tuple(t.byte_array(0), t.choice("Unknown", "Unknown_")), t.record(Map)), t.list(t.record(Uint8Array, t.record(PageOfInjectedAndU128)), 33)), [set, dict, array], _Shared)
 
-    def delete(self, promise: List[Promise], other: Promise_, *, id: str | None = None, timeout: float | None = None) -> String | None:
-        return self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), id=id, timeout=timeout)
+    def delete(self, promise: List[Promise], other: Promise_, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> String | None:
+        return self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
     def on_added(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.Stream[smt_client.Event[int]]:
         """The new total. */ \"\"\" injected()"""
@@ -229,8 +229,8 @@ class AsyncArray(smt_client.AsyncSharedObject):
     def property_presence(self) -> smt_client.AsyncPresence[None]:
         return smt_client.AsyncPresence(self, t.unit)
 
-    async def create(self, *, id: str | None = None, timeout: float | None = None) -> None:
-        return await self.change(40, t.tuple(), [], t.unit, id=id, timeout=timeout)
+    async def create(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return await self.change(40, t.tuple(), [], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
     def property(self) -> smt_client.AsyncAnswer[None]:
         return self.ask(41, t.tuple(), [], t.unit)
@@ -239,11 +239,11 @@ class AsyncArray(smt_client.AsyncSharedObject):
         """The sum."""
         return self.ask(1, t.tuple(), [], t.i32)
 
-    async def add(self, t_: int, *, id: str | None = None, timeout: float | None = None) -> int:
-        return await self.change(2, t.tuple(t.i32), [t_], t.i32, id=id, timeout=timeout)
+    async def add(self, t_: int, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> int:
+        return await self.change(2, t.tuple(t.i32), [t_], t.i32, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    async def change_(self, *, id: str | None = None, timeout: float | None = None) -> None:
-        return await self.change(3, t.tuple(), [], t.unit, id=id, timeout=timeout)
+    async def change_(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return await self.change(3, t.tuple(), [], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
     def then(self) -> smt_client.AsyncAnswer[Address | None]:
         return self.ask(4, t.tuple(), [], t.option(t.address))
@@ -251,36 +251,36 @@ class AsyncArray(smt_client.AsyncSharedObject):
     def constructor(self) -> smt_client.AsyncAnswer[Tuple[int, int]]:
         return self.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64))
 
-    async def set_name(self, new: str, new_: str, *, id: str | None = None, timeout: float | None = None) -> None:
-        return await self.change(6, t.tuple(t.string, t.string), [new, new_], t.unit, id=id, timeout=timeout)
+    async def set_name(self, new: str, new_: str, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return await self.change(6, t.tuple(t.string, t.string), [new, new_], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    async def set_name_(self, *, id: str | None = None, timeout: float | None = None) -> None:
-        return await self.change(7, t.tuple(), [], t.unit, id=id, timeout=timeout)
+    async def set_name_(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> None:
+        return await self.change(7, t.tuple(), [], t.unit, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    async def change_paying_(self, pay_: int, idempotency_key: PayingOptions, *, pay: int = 0, id: str | None = None, timeout: float | None = None) -> CreateOptions:
-        return await self.change_paying(42, t.tuple(t.u64, t.record(PayingOptions)), [pay_, idempotency_key], t.record(CreateOptions), pay=pay, id=id, timeout=timeout)
+    async def change_paying_(self, pay_: int, idempotency_key: PayingOptions, *, pay: int = 0, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> CreateOptions:
+        return await self.change_paying(42, t.tuple(t.u64, t.record(PayingOptions)), [pay_, idempotency_key], t.record(CreateOptions), pay=pay, id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    async def to_json(self, *, id: str | None = None, timeout: float | None = None) -> Tuple[()]:
+    async def to_json(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> Tuple[()]:
         """injected()"""
-        return await self.change(10, t.tuple(), [], t.tuple(), id=id, timeout=timeout)
+        return await self.change(10, t.tuple(), [], t.tuple(), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    async def del_(self, *, id: str | None = None, timeout: float | None = None) -> Tuple[bytes]:
+    async def del_(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> Tuple[bytes]:
         """``` injected!(); ```"""
-        return await self.change(11, t.tuple(), [], t.tuple(t.bytes), id=id, timeout=timeout)
+        return await self.change(11, t.tuple(), [], t.tuple(t.bytes), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    async def clone(self, *, id: str | None = None, timeout: float | None = None) -> Ok:
+    async def clone(self, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> Ok:
         """@ts-expect-error <script>"""
-        return await self.change(12, t.tuple(), [], t.record(Ok), id=id, timeout=timeout)
+        return await self.change(12, t.tuple(), [], t.record(Ok), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
-    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_66: None_, 名_: 名) -> smt_client.AsyncAnswer[Vec]:
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_67: None_, 名_: 名) -> smt_client.AsyncAnswer[Vec]:
         """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
-        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_66, 名_], t.record(Vec, t.list(t.u8)))
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_67, 名_], t.record(Vec, t.list(t.u8)))
 
     def map(self, set: List[Set_], dict: Dict[Tuple[bytes, Dict_], Map], array: List[Uint8Array]) -> smt_client.AsyncAnswer[Shared]:
         return self.ask(30, t.tuple(t.list(t.record(Set_, t.list(t.tuple(t.f32, t.char)))), t.map(t.tuple(t.byte_array(0), t.choice("Unknown", "Unknown_")), t.record(Map)), t.list(t.record(Uint8Array, t.record(PageOfInjectedAndU128)), 33)), [set, dict, array], _Shared)
 
-    async def delete(self, promise: List[Promise], other: Promise_, *, id: str | None = None, timeout: float | None = None) -> String | None:
-        return await self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), id=id, timeout=timeout)
+    async def delete(self, promise: List[Promise], other: Promise_, *, id: str | None = None, wait_for_messages: bool = False, timeout: float | None = None) -> String | None:
+        return await self.change(8, t.tuple(t.list(t.record(Promise, t.f64, t.choice("Good", "Bad"))), t.record(Promise_, t.bool)), [promise, other], t.option(t.choice("Good", "Bad")), id=id, wait_for_messages=wait_for_messages, timeout=timeout)
 
     def on_added(self, start: int | None = None, failed: smt_client.Failed | None = None) -> smt_client.AsyncStream[smt_client.Event[int]]:
         """The new total. */ \"\"\" injected()"""

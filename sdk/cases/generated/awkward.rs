@@ -174,6 +174,12 @@ impl Array {
         Self { object: self.object.with_id(id) }
     }
 
+    /// The same client, but its calls also wait for the messages that they cause.
+    #[must_use]
+    pub fn waiting_for_messages(&self) -> Self {
+        Self { object: self.object.waiting_for_messages() }
+    }
+
     /// Creates an object of a published program, owned by the signer.
     pub async fn create_object(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address, near_: bool) -> smt_client::Result<Self> {
         connection.create_with(program, signer, &[&program_.to_owned(), &cls_, &near_]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
@@ -304,6 +310,12 @@ pub mod blocking {
         #[must_use]
         pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {
             Self { object: self.object.with_id(id) }
+        }
+
+        /// The same client, but its calls also wait for the messages that they cause.
+        #[must_use]
+        pub fn waiting_for_messages(&self) -> Self {
+            Self { object: self.object.waiting_for_messages() }
         }
 
         /// Creates an object of a published program, owned by the signer.

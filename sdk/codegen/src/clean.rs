@@ -10,7 +10,7 @@
 
 use crate::library::Library;
 use smt_ledger::objects::{
-    self, Case, Description, FieldKind, Method, MethodKind, Named, Plain, Type,
+    self, Asset, Case, Description, FieldKind, Method, MethodKind, Named, Plain, Type,
 };
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -48,6 +48,9 @@ pub(super) struct Program {
     pub(super) types: Vec<Type>,
     /// The methods that clients can call.
     pub(super) methods: Vec<Method>,
+    /// The id of an asset's `transfer_and_call`. Its calls wait for their messages by default,
+    /// because only those tell whether the asset has changed hands.
+    pub(super) waiting: Option<u32>,
     pub(super) events: Vec<Event>,
     /// The name of the client's function that creates an object, and the arguments of the program's
     /// `init` method, which sets a new object's state.
@@ -118,7 +121,18 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
     let init = of.init().map(|init| types.members(&init.arguments, &taken)).unwrap_or_default();
     let create = (names.reserve_either(["create", "create_object"].map(rules.spell)), init);
     let types = types.declared.into_iter().map(|(_, clean)| clean).collect();
-    Program { name, text: line(&of.text), types, methods, events, create, presence, library }
+    let waiting = Asset::of(of).map(|_| Asset::TRANSFER_AND_CALL);
+    Program {
+        name,
+        text: line(&of.text),
+        types,
+        methods,
+        waiting,
+        events,
+        create,
+        presence,
+        library,
+    }
 }
 
 /// Sanitises types, and collects the records and choices that the client has to declare.

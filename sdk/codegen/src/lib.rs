@@ -6,12 +6,14 @@
 //! generators therefore never see the original. [`clean`] first turns every name into a valid,
 //! unique identifier, and every documentation text into one line.
 //!
-//! Every generated enum has an extra variant for unknown values. So old clients keep working when a
-//! program adds a variant, and the program need not give its methods new ids.
+//! Except in a client for programs, every generated enum has an extra variant for unknown values.
+//! So old clients keep working when a program adds a variant, and the program need not give its
+//! methods new ids.
 
 mod clean;
 mod crates;
 mod library;
+mod program;
 mod python;
 mod rust;
 mod typescript;
@@ -31,6 +33,8 @@ pub enum Language {
     Python,
     /// A module, and the crate that it needs
     Rust,
+    /// A module with handles, for another program that calls this one
+    Program,
 }
 
 /// The text with which the first line of each generated client ends. The command recognises its own
@@ -55,6 +59,7 @@ pub fn generate(language: Language, description: &Description, library: Library)
         Language::Typescript => (&typescript::RULES, typescript::write, "//"),
         Language::Python => (&python::RULES, python::write, "#"),
         Language::Rust => (&rust::RULES, rust::write, "//"),
+        Language::Program => (&rust::RULES, program::write, "//"),
     };
     let program = clean::program(description, rules, library);
     // Append `_client` to the file's name. Without that suffix, a program could choose a name such
@@ -64,7 +69,7 @@ pub fn generate(language: Language, description: &Description, library: Library)
     let file = match language {
         Language::Typescript => format!("{}.ts", program.name),
         Language::Python => module + ".py",
-        Language::Rust => module + ".rs",
+        Language::Rust | Language::Program => module + ".rs",
     };
     let code = format!("{comment} The client of {}, {MARK}\n{}", program.name, write(&program));
     Client { name: program.name, file, code }
@@ -75,8 +80,12 @@ mod tests {
     use super::*;
 
     const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../cases/generated");
-    const LANGUAGES: [(Language, &str); 3] =
-        [(Language::Typescript, "ts"), (Language::Python, "py"), (Language::Rust, "rs")];
+    const LANGUAGES: [(Language, &str); 4] = [
+        (Language::Typescript, "ts"),
+        (Language::Python, "py"),
+        (Language::Rust, "rs"),
+        (Language::Program, "program.rs"),
+    ];
 
     fn awkward() -> Description {
         Description::read(&std::fs::read_to_string(format!("{FOLDER}/awkward.json")).unwrap())
@@ -84,7 +93,7 @@ mod tests {
     }
 
     /// `node/../cases/generated.test.ts` runs two of these clients, and the example `cases` of
-    /// `smt-client` compiles the third.
+    /// `smt-client` compiles the third. A test of `smt-node` builds a program with the fourth.
     #[test]
     fn the_clients_of_a_hostile_program_are_as_kept() {
         for (language, ending) in LANGUAGES {
@@ -116,7 +125,10 @@ mod tests {
             let description = Description { name: name.into(), ..awkward() };
             LANGUAGES.map(|(language, _)| generate(language, &description, Library::Copy).file)
         };
-        assert_eq!(files("../../build\n"), ["Build.ts", "build_client.py", "build_client.rs"]);
-        assert_eq!(files("Smt"), ["Smt.ts", "smt__client.py", "smt__client.rs"]);
+        assert_eq!(
+            files("../../build\n"),
+            ["Build.ts", "build_client.py", "build_client.rs", "build_client.rs"]
+        );
+        assert_eq!(files("Smt"), ["Smt.ts", "smt__client.py", "smt__client.rs", "smt__client.rs"]);
     }
 }

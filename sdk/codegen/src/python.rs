@@ -27,7 +27,7 @@ pub(super) const RULES: Rules = Rules {
               raise return self smt_client str try while with yield",
     methods: "ask change change_paying events object_address operations proof_of simulate \
               simulate_change",
-    parameters: "id t timeout",
+    parameters: "id t timeout wait_for_messages",
     tuples: 0..=usize::MAX,
     takes_any_key: false,
 };
@@ -82,7 +82,7 @@ const ASYNCIO: Flavour = Flavour {
 /// class. The source is the same for the package and for a copy of the library, because Python
 /// imports either as `smt_client`.
 pub(super) fn write(
-    Program { name, text, types, methods, events, create, presence, .. }: &Program,
+    Program { name, text, types, methods, waiting, events, create, presence, .. }: &Program,
 ) -> String {
     let class = |name: &str, flavour: &Flavour| {
         // The constructor and the presence property must come first in the class. One of the
@@ -91,7 +91,7 @@ pub(super) fn write(
         let first = constructor(name, create, flavour)
             + &map_join(presence, "", |of| presence_field(of, flavour));
         let members = first
-            + &map_join(methods, "", |of| method(of, flavour))
+            + &map_join(methods, "", |of| method(of, flavour, *waiting == Some(of.id)))
             + &map_join(events, "", |of| event(of, flavour));
         format!("\n\nclass {name}({}):\n{}", flavour.base, block(comment(text, "    ") + &members))
     };
@@ -108,8 +108,9 @@ pub(super) fn write(
 /// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
 /// counterpart for a mutator.
 fn method(
-    Method { id, name, kind, text, arguments, returns, payable }: &Method,
+    Method { id, name, kind, text, arguments, returns, payable, caller_pays }: &Method,
     flavour: &Flavour,
+    waits: bool,
 ) -> String {
     let Flavour { answer, def, wait, .. } = flavour;
     let (parameters, call) =
@@ -122,13 +123,17 @@ fn method(
         )
     } else {
         let (verb, options, passed) = if *payable { PAYING } else { ("change", "", "") };
+        let (waits, own_gas) = (
+            if waits { "True" } else { "False" },
+            if *caller_pays { "own_gas=True, " } else { "" },
+        );
         let head = format!(
             "{def} {name}(self{parameters}, *, {options}id: str | None = None, \
-             timeout: float | None = None) -> {returns}"
+             wait_for_messages: bool = {waits}, timeout: float | None = None) -> {returns}"
         );
         format!(
             "\n    {head}:\n{text}        return {wait}self.{verb}({call}, \
-             {passed}id=id, timeout=timeout)\n"
+             {passed}id=id, {own_gas}wait_for_messages=wait_for_messages, timeout=timeout)\n"
         )
     }
 }

@@ -26,7 +26,7 @@ pub(super) const RULES: Rules = Rules {
     // These names are reserved, because a program's method with such a name would shadow a built-in
     // method of the client.
     methods: "ask change change_paying clone deref into new object_address operations simulate \
-              to_owned with_id with_timeout",
+              to_owned waiting_for_messages with_id with_timeout",
     parameters: "",
     tuples: 1..=12,
     takes_any_key: false,
@@ -65,12 +65,12 @@ pub mod blocking {{
 /// Generates the client's struct with all its methods, in one flavour. The struct wraps the
 /// library's untyped `SharedObject`.
 fn client(
-    Program { name, text, methods, events, create, presence, .. }: &Program,
+    Program { name, text, methods, waiting, events, create, presence, .. }: &Program,
     flavour: &Flavour,
 ) -> String {
     let (text, library) = (comment(text, ""), flavour.library);
     let (methods, events) = (
-        map_join(methods, "", |of| method(of, flavour)),
+        map_join(methods, "", |of| method(of, flavour, *waiting == Some(of.id))),
         map_join(events, "", |of| event(of, flavour)),
     );
     let (create, presence) =
@@ -107,6 +107,12 @@ impl {name} {{
     pub fn with_id(&self, id: impl std::convert::Into<Option<smt_client::RequestId>>) -> Self {{
         Self {{ object: self.object.with_id(id) }}
     }}
+
+    /// The same client, but its calls also wait for the messages that they cause.
+    #[must_use]
+    pub fn waiting_for_messages(&self) -> Self {{
+        Self {{ object: self.object.waiting_for_messages() }}
+    }}
 {create}{presence}{methods}{events}}}
 "
     )
@@ -116,8 +122,9 @@ impl {name} {{
 /// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
 /// counterpart for a mutator.
 fn method(
-    Method { id, name, kind, text, arguments, returns, payable }: &Method,
+    Method { id, name, kind, text, arguments, returns, payable, caller_pays }: &Method,
     flavour: &Flavour,
+    waits: bool,
 ) -> String {
     let (answer, verb) = match (kind, flavour.is_async) {
         (MethodKind::Getter, _) => (format!("{}::Answer", flavour.library), "ask"),
@@ -127,9 +134,11 @@ fn method(
     let (parameters, values) = parameters_and_values(arguments);
     let (verb, pay, paid) =
         if *payable { ("change_paying", ", pay: u64", ", pay") } else { (verb, "", "") };
+    let own_gas = if *caller_pays { ".with_own_gas()" } else { "" };
+    let waiting = if waits { ".waiting_for_messages()" } else { "" };
     format!(
         "\n{}    pub fn {name}(&self{parameters}{pay}) -> {answer}<{}> {{\n        \
-         self.object.{verb}({id}, &[{values}]{paid})\n    }}\n",
+         self.object{own_gas}{waiting}.{verb}({id}, &[{values}]{paid})\n    }}\n",
         comment(text, "    "),
         type_name(returns),
     )
@@ -245,28 +254,33 @@ fn variant(case: &Case) -> String {
     }
 }
 
-/// Returns the Rust syntax for a type, such as `Vec<u32>`.
+/// Returns the syntax for a type in a client.
 fn type_name(of: &Type) -> String {
+    syntax(of, |leaf| match leaf {
+        Type::Bytes { bytes } => format!("smt_client::ByteArray<{bytes}>"),
+        Type::Plain(Plain::Bytes) => "smt_client::Bytes".into(),
+        _ => "smt_client::Address".into(),
+    })
+}
+
+/// Returns the Rust syntax for a type, such as `Vec<u32>`. `library` writes the types that clients
+/// and programs spell differently: addresses, and byte strings of any or of a fixed length.
+pub(super) fn syntax(of: &Type, library: fn(&Type) -> String) -> String {
+    let name = |of: &Type| syntax(of, library);
     match of {
         Type::Plain(Plain::Unit) => "()".into(),
         Type::Plain(Plain::String) => "String".into(),
-        Type::Plain(Plain::Bytes) => "smt_client::Bytes".into(),
-        Type::Plain(Plain::Address) => "smt_client::Address".into(),
+        Type::Plain(Plain::Bytes | Plain::Address) | Type::Bytes { .. } => library(of),
         Type::Plain(word) => word.to_string(),
-        Type::Option { option } => format!("Option<{}>", type_name(option)),
-        Type::List { list } => format!("Vec<{}>", type_name(list)),
-        Type::Bytes { bytes } => format!("smt_client::ByteArray<{bytes}>"),
-        Type::Array { array, len } => format!("[{}; {len}]", type_name(array)),
-        Type::Set { set } => format!("std::collections::BTreeSet<{}>", type_name(set)),
+        Type::Option { option } => format!("Option<{}>", name(option)),
+        Type::List { list } => format!("Vec<{}>", name(list)),
+        Type::Array { array, len } => format!("[{}; {len}]", name(array)),
+        Type::Set { set } => format!("std::collections::BTreeSet<{}>", name(set)),
         Type::Map { key, map } => {
-            format!("std::collections::BTreeMap<{}, {}>", type_name(key), type_name(map))
+            format!("std::collections::BTreeMap<{}, {}>", name(key), name(map))
         }
         Type::Tuple { tuple } => {
-            format!(
-                "({}{})",
-                map_join(tuple, ", ", type_name),
-                if tuple.len() == 1 { "," } else { "" }
-            )
+            format!("({}{})", map_join(tuple, ", ", name), if tuple.len() == 1 { "," } else { "" })
         }
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => name.clone(),
     }
@@ -275,7 +289,7 @@ fn type_name(of: &Type) -> String {
 /// Formats untrusted `text` as a doc comment. The text is a single line with single spaces, so it
 /// cannot contain a doctest that `cargo test` would run. `<` is escaped, because rustdoc passes
 /// HTML through.
-fn comment(text: &str, indent: &str) -> String {
+pub(super) fn comment(text: &str, indent: &str) -> String {
     if text.is_empty() {
         String::new()
     } else {

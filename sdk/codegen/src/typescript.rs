@@ -39,9 +39,10 @@ pub(super) const RULES: Rules = Rules {
 /// Generates the client's source: the imports, the program's types, and a class with a member for
 /// each of the program's methods and events.
 pub(super) fn write(
-    Program { name, text, types, methods, events, create, presence, library }: &Program,
+    Program { name, text, types, methods, waiting, events, create, presence, library }: &Program,
 ) -> String {
     let types = map_join(types, "", declare);
+    let method_code = |method: &Method| method_code(method, *waiting == Some(method.id));
     let first: Vec<_> =
         presence.iter().map(presence_field).chain([constructor(name, create)]).collect();
     // This is the code without the program's documentation. It serves only to find the imports.
@@ -82,14 +83,21 @@ pub(super) fn write(
 /// Generates the client's method for one getter or mutator. The generated method passes the numeric
 /// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
 /// counterpart for a mutator.
-fn method_code(Method { id, name, kind, arguments, returns, payable, .. }: &Method) -> String {
+fn method_code(method: &Method, waits: bool) -> String {
+    let Method { id, name, kind, arguments, returns, payable, caller_pays, .. } = method;
+    let defaults = [(*caller_pays, "ownGas: true, "), (waits, "waitForMessages: true, ")];
+    let passed = match map_join(defaults.iter().filter(|(is_set, _)| *is_set), "", |it| it.1.into())
+    {
+        defaults if defaults.is_empty() => "options".to_owned(),
+        defaults => format!("{{ {defaults}...options }}"),
+    };
     let (answer, verb, options) = match (kind, payable) {
         (MethodKind::Getter, _) => ("Answer", "ask", "WaitOptions"),
         (_, false) => ("Promise", "change", "CallOptions"),
         (_, true) => ("Promise", "changePaying", "PayingOptions"),
     };
     format!(
-        "  {name}({}): {answer}<{}> {{\n    return this.{verb}({id}, {}, {}, options);\n  }}\n",
+        "  {name}({}): {answer}<{}> {{\n    return this.{verb}({id}, {}, {}, {passed});\n  }}\n",
         parameters(arguments, options),
         type_name(returns),
         values(arguments),

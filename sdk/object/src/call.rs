@@ -46,6 +46,8 @@ impl From<Malformed> for Refusal {
             `HashMap` a `BTreeMap`"
 )]
 pub trait Answer {
+    /// What a caller gets if the method succeeds.
+    type Value;
     /// The answer's type in the program's description, from which clients are generated.
     const TYPE: &'static Type;
     /// Encodes the answer, or returns the refusal.
@@ -55,6 +57,7 @@ pub trait Answer {
 }
 
 impl<T: Data> Answer for T {
+    type Value = T;
     const TYPE: &'static Type = T::TYPE;
     fn into_bytes(self) -> Result<Vec<u8>> {
         Ok(self.to_bytes())
@@ -65,6 +68,7 @@ impl<T: Data> Answer for T {
 }
 
 impl<T: Data> Answer for Result<T> {
+    type Value = T;
     const TYPE: &'static Type = T::TYPE;
     fn into_bytes(self) -> Result<Vec<u8>> {
         self.map(|value| value.to_bytes())

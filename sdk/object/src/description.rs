@@ -166,6 +166,8 @@ pub struct Method {
     pub kind: &'static str,
     /// Whether a message that calls it may carry money.
     pub is_payable: bool,
+    /// Whether the object never pays the gas for a call of it.
+    pub caller_pays: bool,
     pub arguments: &'static [Named],
     pub returns: &'static Type,
 }
@@ -358,6 +360,7 @@ impl Text {
         self.raw(",\"kind\":");
         self.quoted(method.kind);
         self.raw(if method.is_payable { ",\"payable\":true" } else { "" });
+        self.raw(if method.caller_pays { ",\"caller_pays\":true" } else { "" });
         self.raw(",\"text\":");
         self.quoted(method.text);
         self.raw(",\"arguments\":");

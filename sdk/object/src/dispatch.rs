@@ -151,6 +151,7 @@ pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Met
         text: "",
         kind: "",
         is_payable: false,
+        caller_pays: false,
         arguments: &[],
         returns: <() as Data>::TYPE,
     };
@@ -293,7 +294,8 @@ pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
 }
 
 /// Exports a type as the shared object of its WebAssembly module: embeds the description, and
-/// defines the entry point `call`.
+/// defines the entry point `call`. `smt-node object build` sets `smt_program` only for the crate
+/// that it builds, so that a program can depend on the crate of another one.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! export {
@@ -308,16 +310,16 @@ macro_rules! export {
             () => {};
         }
 
+        #[allow(unexpected_cfgs, dead_code)]
         const _: () = {
-            use $crate::description::{Text, exact};
-            use $crate::dispatch::describe;
+            const TEXT: $crate::description::Text = $crate::dispatch::describe::<$object>();
 
-            const TEXT: Text = describe::<$object>();
+            #[cfg(smt_program)]
+            #[used]
+            #[unsafe(link_section = "smt.object")]
+            static DESCRIPTION: [u8; TEXT.len] = $crate::description::exact(&TEXT);
 
-            #[cfg_attr(target_arch = "wasm32", used, unsafe(link_section = "smt.object"))]
-            static DESCRIPTION: [u8; TEXT.len] = exact(&TEXT);
-
-            #[cfg(target_arch = "wasm32")]
+            #[cfg(smt_program)]
             #[unsafe(no_mangle)]
             extern "C" fn call(method: u32, len: u32) -> u32 {
                 $crate::dispatch::run::<$object>(method, len)

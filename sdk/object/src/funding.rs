@@ -26,6 +26,12 @@ pub fn gas() -> u64 {
     host::gas()
 }
 
+/// Returns how many more bytes the object can store, after what this call has stored so far. A
+/// program that must always be able to send messages can keep room for them with this.
+pub fn storage_left() -> u64 {
+    host::storage_left()
+}
+
 /// Spends `amount` of this object's balance on gas for it. The purchase is a payment to the
 /// registry, so it costs the [`fee`] and arrives in an epoch or two. An amount equal to one fee
 /// buys 2,000,000 gas. On a network without prices, nothing is paid.

@@ -36,6 +36,8 @@
 //! | [`table`] | [`Table`] and [`Map`]: ordered keys, indexes, queries and pages |
 //! | [`context`] | the caller, the time and other facts about the current call; untyped events |
 //! | [`reach`] | payments, calls of other objects, messages, scheduled calls, new objects |
+//! | [`handle`] | typed names of methods, for calls, messages and schedules |
+//! | [`assets`] | the standard interfaces of tokens and inscriptions |
 //! | [`funding`] | members whose calls the object pays for; buying gas and storage |
 //! | [`presence`] | who is online |
 //! | [`random`](mod@random) | random numbers, and who can predict them |
@@ -52,6 +54,7 @@ extern crate self as smt_object;
 
 #[cfg(target_arch = "wasm32")]
 mod allocator;
+pub mod assets;
 pub mod call;
 pub mod cbor;
 pub mod context;
@@ -61,6 +64,7 @@ pub mod description;
 #[doc(hidden)]
 pub mod dispatch;
 pub mod funding;
+pub mod handle;
 pub mod host;
 pub mod presence;
 pub mod random;
@@ -77,7 +81,8 @@ pub use context::{caller, deadline, emit, fuel_left, now, object, ordinal, owner
 pub use crypto::{ed25519_verify, p256_verify, sha256};
 pub use data::{Address, Bytes, Data, Malformed};
 pub use dispatch::Object;
-pub use funding::{buy_gas, buy_storage, dismiss, gas, sponsor};
+pub use funding::{buy_gas, buy_storage, dismiss, gas, sponsor, storage_left};
+pub use handle::Handle;
 pub use presence::Presence;
 pub use random::{random, shuffle};
 pub use reach::{
@@ -87,7 +92,8 @@ pub use reach::{
 #[doc(hidden)]
 pub use smt_object_macros::SharedObject;
 pub use smt_object_macros::{
-    Data, Row, getter, init, joined, left, mutator, receiver, reply, shared_object,
+    Data, Row, asset_returned, getter, init, inscription_receiver, joined, left, mutator, receiver,
+    reply, shared_object, token_receiver,
 };
 pub use state::{Event, List, Value, old};
 pub use table::{Map, Page, PageRange, Row, Table};

@@ -8,11 +8,16 @@
 //! outcome returns to the sender as a *reply*: either the method's answer or its error, a
 //! *refusal*.
 //!
+//! Methods are named by their [handles](crate::handle), such as `Token::TRANSFER`.
+//!
 //! Amounts are in *base units*, the smallest unit of the network's money.
+
+use core::marker::PhantomData;
 
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
 use crate::description::Type;
+use crate::handle::{Handle, Own, Payable, ReplyHandle, Takes};
 use crate::host;
 
 /// The first byte of a memo that encodes a method call. The method's id and the arguments follow.
@@ -57,18 +62,22 @@ impl Reply {
     }
 }
 
-/// A payment or message that this call has just sent.
+/// A payment or message that this call has just sent, and that will be answered with an `Answer`.
 #[derive(Debug)]
-pub struct Sent(u32);
+pub struct Sent<Answer = ()> {
+    number: u32,
+    reply_gas: u64,
+    answer: PhantomData<Answer>,
+}
 
-impl Sent {
-    /// Counts one more payment or message of this call, and returns a handle with that count. `gas`
-    /// and `then` check the count, because the node applies them to whatever was sent last.
-    fn next() -> Sent {
+impl<Answer> Sent<Answer> {
+    /// Counts one more payment or message of this call. `gas` and `then` check the count, because
+    /// the node applies them to whatever was sent last.
+    fn next() -> Self {
         // `scratch` holds the SDK's variables for the duration of one call.
         host::scratch(|scratch| {
             scratch.sent += 1;
-            Sent(scratch.sent)
+            Sent { number: scratch.sent, reply_gas: 0, answer: PhantomData }
         })
     }
 
@@ -81,13 +90,20 @@ impl Sent {
     ///
     /// # Panics
     /// If the call has sent another payment or message since this one.
-    pub fn gas(self, gas: u64) -> Sent {
+    pub fn gas(self, gas: u64) -> Self {
         assert!(
-            host::scratch(|scratch| scratch.sent) == self.0,
+            host::scratch(|scratch| scratch.sent) == self.number,
             "`gas` must come before the next `send` or `pay`"
         );
         host::declare_gas(gas);
         self
+    }
+
+    /// Pays for up to 64,000,000 more gas for the method that [`Sent::then`] names, which otherwise
+    /// has only 250,000 of its own. With enough, it can send messages although its object has no
+    /// gas.
+    pub fn reply_gas(self, gas: u64) -> Self {
+        Sent { reply_gas: gas, ..self }
     }
 
     /// Names the `#[reply]` method that receives the outcome. It is called once, with the answer or
@@ -102,7 +118,7 @@ impl Sent {
     /// impl Shop {
     ///     #[mutator(1, payable)]
     ///     pub fn order(&mut self, supplier: Address, number: u64) {
-    ///         pay(supplier, amount() - fee(), "").then(2, (number,));
+    ///         pay(supplier, amount() - fee(), "").then(Self::SUPPLIED, (number,));
     ///     }
     ///
     ///     #[reply(2)]
@@ -114,12 +130,12 @@ impl Sent {
     ///
     /// # Panics
     /// If the call has sent another payment or message since this one.
-    pub fn then(self, method: u32, arguments: impl Arguments) {
+    pub fn then<R: Takes<Answer>, A: Arguments>(self, method: ReplyHandle<R, A>, arguments: A) {
         assert!(
-            host::scratch(|scratch| scratch.sent) == self.0,
+            host::scratch(|scratch| scratch.sent) == self.number,
             "`then` must come before the next `send` or `pay`"
         );
-        host::then(method, &arguments.array());
+        host::then(method.id, &arguments.array(), self.reply_gas);
     }
 }
 
@@ -175,8 +191,8 @@ pub fn pay(payee: Address, amount: u64, memo: &str) -> Sent {
     Sent::next()
 }
 
-/// Calls a method of another object of this family by its id, and returns the answer. In that
-/// method, `caller()` is this object.
+/// Calls a method of another object of this family, and returns the answer. In that method,
+/// `caller()` is this object.
 ///
 /// # Errors
 /// The other program's refusal, or `call_failed`, `reentrant`, `other_family`, `unknown_object` or
@@ -185,8 +201,12 @@ pub fn pay(payee: Address, amount: u64, memo: &str) -> Sent {
 ///
 /// # Panics
 /// If the answer is not a `T`.
-pub fn call<T: Data>(object: Address, method: u32, arguments: impl Arguments) -> Result<T> {
-    invoke(object, method, &arguments.array())
+pub fn call<Of, A: Arguments, T: Data, M>(
+    object: Address,
+    method: Handle<Of, A, T, M>,
+    arguments: A,
+) -> Result<T> {
+    invoke(object, method.id(), &arguments.array())
 }
 
 /// Creates an object of a published program in this family, and runs its `#[init]` with
@@ -231,20 +251,30 @@ fn invoke<T: Data>(object: Address, method: u32, arguments: &[u8]) -> Result<T> 
 
 /// Sends a message to an object of any shard. The method runs at most once, with this object as
 /// `caller()`. Use [`Sent::then`] to learn the outcome. Messages and payments to one object run in
-/// the order in which they were sent. The arguments and the answer have at most 1 KiB each. The
-/// method has 1,000,000 fuel, unless [`Sent::gas`] declares another amount.
+/// the order in which they were sent, and after the reply that the same call sends there. The
+/// arguments and the answer have at most 1 KiB each. The method has 1,000,000 fuel, unless
+/// [`Sent::gas`] declares another amount.
 ///
 /// Until its reply has run, the message takes about 3.5 KiB of this object's storage. The call
 /// fails with `state_full` if the object has less free storage than that.
-pub fn send(object: Address, method: u32, arguments: impl Arguments) -> Sent {
-    host::send(&object, method, &arguments.array());
+pub fn send<Of, A: Arguments, T, M>(
+    object: Address,
+    method: Handle<Of, A, T, M>,
+    arguments: A,
+) -> Sent<T> {
+    host::send(&object, method.id(), &arguments.array());
     Sent::next()
 }
 
 /// Sends a message with money to a payable mutator. It costs the [`fee`] like [`pay`], and the
 /// amount comes back if the method fails. The method has 2,000,000 fuel. With an amount of 0, this
 /// is the same as [`send`].
-pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Arguments) -> Sent {
+pub fn send_paying<Of, A: Arguments, T>(
+    object: Address,
+    amount: u64,
+    method: Handle<Of, A, T, Payable>,
+    arguments: A,
+) -> Sent<T> {
     if amount == 0 {
         return send(object, method, arguments);
     }
@@ -257,26 +287,34 @@ pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Ar
     host::pay(
         &object,
         amount,
-        &[&[CALL_MARK][..], &method.to_le_bytes(), &arguments.array()].concat(),
+        &[&[CALL_MARK][..], &method.id().to_le_bytes(), &arguments.array()].concat(),
     );
     Sent::next()
 }
 
 /// Schedules one call of a mutator of this object, for when `now()` has reached `time`. In that
 /// call, `caller()` is the object itself. Returns a number for [`cancel`], which is never 0.
-pub fn schedule(time: u64, method: u32, arguments: impl Arguments) -> u64 {
+pub fn schedule<Of: Own<P>, P, A: Arguments, T, M>(
+    time: u64,
+    method: Handle<Of, A, T, M>,
+    arguments: A,
+) -> u64 {
     // The period 0 means that the call does not repeat.
-    host::schedule(time, 0, method, &arguments.array())
+    host::schedule(time, 0, method.id(), &arguments.array())
 }
 
 /// Schedules a mutator of this object to run every `milliseconds` from now, until it is cancelled.
 /// After a pause of the network it runs once, not once for each missed period.
-pub fn schedule_every(milliseconds: u64, method: u32, arguments: impl Arguments) -> u64 {
+pub fn schedule_every<Of: Own<P>, P, A: Arguments, T, M>(
+    milliseconds: u64,
+    method: Handle<Of, A, T, M>,
+    arguments: A,
+) -> u64 {
     assert!(milliseconds > 0, "a call cannot repeat every 0 milliseconds");
     host::schedule(
         crate::now().saturating_add(milliseconds),
         milliseconds,
-        method,
+        method.id(),
         &arguments.array(),
     )
 }

@@ -247,8 +247,8 @@ fn a_message_runs_with_the_fuel_of_its_gas() {
         let mut worker = worker(0);
         for wanted in [fuel - 100_000u64, fuel] {
             worker.by(ANN, |_| {
-                let sent = send_paying(test::address(OTHER), amount, 1, (wanted,));
-                declared.into_iter().fold(sent, Sent::gas).then(2, ());
+                let sent = send_paying(test::address(OTHER), amount, Worker::BURN, (wanted,));
+                declared.into_iter().fold(sent, Sent::gas).then(Worker::BURNT, ());
             });
         }
         assert_eq!(worker.deliver(), []);
@@ -261,7 +261,7 @@ fn gas_is_declared_once_within_its_range_and_not_for_money() {
     for (amount, declared) in
         [(0, &[99_999][..]), (0, &[64_000_001]), (0, &[100_000; 2]), (5, &[100_000])]
     {
-        let sent = || send_paying(test::address(OTHER), amount, 1, (0u64,));
+        let sent = || send_paying(test::address(OTHER), amount, Worker::BURN, (0,));
         let outcome =
             worker(0).try_by(ANN, |_| _ = declared.iter().copied().fold(sent(), Sent::gas));
         assert_eq!(outcome.unwrap_err().kind, "bad_gas");

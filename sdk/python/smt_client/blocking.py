@@ -285,13 +285,19 @@ class SharedObject:
         returns: Form[_T],
         *,
         id: str | None = None,
+        own_gas: bool = False,
+        wait_for_messages: bool = False,
         timeout: float | None = None,
     ) -> _T:
         """Calls a mutator and returns its answer. The call takes effect at most once.
 
         See `AsyncSharedObject.change`.
         """
-        return run(self._twin.change(method, form, values, returns, id=id, timeout=timeout))
+        twin, options = (
+            self._twin.change,
+            {"own_gas": own_gas, "wait_for_messages": wait_for_messages},
+        )
+        return run(twin(method, form, values, returns, id=id, timeout=timeout, **options))
 
     def change_paying(
         self,
@@ -302,6 +308,8 @@ class SharedObject:
         *,
         pay: int = 0,
         id: str | None = None,
+        own_gas: bool = False,
+        wait_for_messages: bool = False,
         timeout: float | None = None,
     ) -> _T:
         """Calls a mutator that accepts money, and sends the amount `pay` with the call.
@@ -309,7 +317,8 @@ class SharedObject:
         A call with money is a payment. See `AsyncSharedObject.change_paying`.
         """
         twin = self._twin.change_paying
-        return run(twin(method, form, values, returns, pay=pay, id=id, timeout=timeout))
+        options = {"own_gas": own_gas, "wait_for_messages": wait_for_messages}
+        return run(twin(method, form, values, returns, pay=pay, id=id, timeout=timeout, **options))
 
     def simulate(
         self, method: Callable[_P, _T], /, *values: _P.args, **options: _P.kwargs

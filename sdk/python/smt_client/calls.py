@@ -23,6 +23,7 @@ import struct
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import NamedTuple
 from uuid import UUID
 
 from . import verdict
@@ -90,6 +91,13 @@ class Call:
         head = _HEAD.pack(*place, self.fuel, caller_pays, self.method, len(self.arguments))
         record = head + self.arguments
         return record + await signature(self.signer, caller, _id(record))
+
+
+class Answer(NamedTuple):
+    """What a successful call has returned, in CBOR, and its ordinal in the object's log."""
+
+    value: bytes
+    ordinal: int
 
 
 @dataclass
@@ -175,8 +183,8 @@ class Calls:
 
         return confirmed
 
-    async def operate(self, call: Call, deadline: Deadline) -> bytes:
-        """Makes a call without an id. Returns its answer in CBOR, or raises its error.
+    async def operate(self, call: Call, deadline: Deadline) -> Answer:
+        """Makes a call without an id. Returns its answer, or raises its error.
 
         Calls with the same key, object and `own_gas` run one at a time.
         """
@@ -192,7 +200,7 @@ class Calls:
                 signed = await lane.sign(network, call)
             outcome = await self._submit(call, signed, deadline)
             # If the call has not run, it may still use its seq. The next call then gets a new lane.
-            if isinstance(outcome, bytes) or self.note_ordinal(call.object, outcome):
+            if isinstance(outcome, Answer) or self.note_ordinal(call.object, outcome):
                 lane.next += 1
                 self._lanes[name] = lane
                 self._forget_stale_lanes()
@@ -200,8 +208,8 @@ class Calls:
             raise outcome
         return outcome
 
-    async def operate_once(self, call: Call, id: UUID, deadline: Deadline) -> bytes:
-        """Makes a call with an id. Returns its verified answer in CBOR, or raises its error."""
+    async def operate_once(self, call: Call, id: UUID, deadline: Deadline) -> Answer:
+        """Makes a call with an id. Returns its verified answer, or raises its error."""
         endpoints, signed = self._endpoints, b""
         lane = int.from_bytes(digest("smt 2027-01-03 request lane", id.bytes)[:8], "little")
         expires_us = time_us(id) + _REQUEST_CALL_US
@@ -240,10 +248,10 @@ class Calls:
         await self._endpoints.repeat(self._endpoints.channel, deadline)
         return network
 
-    async def _submit(self, call: Call, signed: bytes, deadline: Deadline) -> bytes | SmtError:
+    async def _submit(self, call: Call, signed: bytes, deadline: Deadline) -> Answer | SmtError:
         """Submits a call without an id until an endpoint reports its answer or its error."""
 
-        async def attempt() -> bytes | SmtError:
+        async def attempt() -> Answer | SmtError:
             try:
                 reply = await self._endpoints.ask("smt_submitOperation", operation=signed.hex())
             except SmtError as error:
@@ -255,8 +263,8 @@ class Calls:
                 # A retry by the application would sign a second call.
                 error.retryable = False
                 return error
-            answer = reply.hex("answer")
-            self.note_ordinal(call.object, reply.number("ordinal"))
+            answer = Answer(reply.hex("answer"), reply.number("ordinal"))
+            self.note_ordinal(call.object, answer.ordinal)
             return answer
 
         def should_retry(error: SmtError) -> bool:
@@ -272,7 +280,7 @@ class Calls:
 
     async def _try_once(
         self, network: Network, call: Call, signed: bytes, deadline: Deadline
-    ) -> bytes | SmtError:
+    ) -> Answer | SmtError:
         """Submits a call with an id once, and requests its verdict.
 
         Returns the verified outcome, or the endpoint's unproven reason to give up. Raises an error
@@ -307,7 +315,7 @@ class Calls:
         if not ran.has_terms(call.method, call.arguments):
             return SmtError("id_mismatch", "the id has run another call", final=True)
         if isinstance(ran.outcome, bytes):
-            return ran.outcome
+            return Answer(ran.outcome, ran.ordinal)
         text = reply.text("message")[:TEXT_CHARACTERS_MAX] if reply.has("message") else ran.outcome
         details, refused = {"ordinal": str(ran.ordinal)}, ran.outcome not in _FAULTS
         return SmtError(ran.outcome, text, details=details, final=True, refused=refused)

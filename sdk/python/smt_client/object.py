@@ -33,6 +33,7 @@ from .payment import SENT_BYTES_MAX, call_memo
 from .reply import Reply
 from .request import parse_id
 from .stream import AsyncStream, Failed
+from .trace import until_complete
 from .wallet import AsyncWallet
 
 #: After this many attempts at a read have found a replica behind, the next attempt is a confirmed
@@ -129,6 +130,8 @@ class AsyncSharedObject:
         returns: Form[_T],
         *,
         id: str | None = None,
+        own_gas: bool = False,
+        wait_for_messages: bool = False,
         timeout: float | None = None,
     ) -> _T:
         """Calls a mutator and returns its answer.
@@ -142,15 +145,24 @@ class AsyncSharedObject:
 
         After any other error, such as `no_gas` or `outcome_unknown`, repeat it with the same id.
         Without an id, each call is a new one, and its outcome is the endpoint's word.
+
+        With `own_gas`, the key pays for this call. With `wait_for_messages`, it also waits for all
+        the payments and messages that it causes, whose outcomes are the endpoint's word. After
+        either of these errors, the call itself has taken effect:
+
+        - `message_refused`: a message was refused, or a reply method has failed.
+          `details["refusal"]` has the kind.
+        - `messages_pending`: the time is over. Repeat the call only with its id.
         """
-        call = Call(
-            self._key(), self._address, method, self._encode(method, form, values), self._own_gas
-        )
+        arguments = self._encode(method, form, values)
+        call = Call(self._key(), self._address, method, arguments, self._own_gas or bool(own_gas))
         deadline = Deadline(timeout, OUTCOME_SECONDS)
         if id is None:
-            answer = await self._calls.operate(call, deadline)
+            answer, ordinal = await self._calls.operate(call, deadline)
         else:
-            answer = await self._calls.operate_once(call, parse_id(id), deadline)
+            answer, ordinal = await self._calls.operate_once(call, parse_id(id), deadline)
+        if wait_for_messages:
+            await self._wait_for_messages(deadline, ordinal=str(ordinal))
         return returns.decode(answer, self._prefix)
 
     async def change_paying(
@@ -162,6 +174,8 @@ class AsyncSharedObject:
         *,
         pay: int = 0,
         id: str | None = None,
+        own_gas: bool = False,
+        wait_for_messages: bool = False,
         timeout: float | None = None,
     ) -> _T:
         """Calls a mutator that accepts money, and sends the amount `pay` with the call.
@@ -170,7 +184,10 @@ class AsyncSharedObject:
         `AsyncWallet.pay`, with `id` as the payment's id. If `pay` is 0, this is `change`.
         """
         if t.u64.read(pay, "") == 0:
-            return await self.change(method, form, values, returns, id=id, timeout=timeout)
+            options = {"own_gas": own_gas, "wait_for_messages": wait_for_messages}
+            return await self.change(
+                method, form, values, returns, id=id, timeout=timeout, **options
+            )
         if len(arguments := self._encode(method, form, values)) > SENT_BYTES_MAX:
             raise invalid(
                 f"the arguments have {len(arguments)} bytes; a call with money has at most "
@@ -178,7 +195,10 @@ class AsyncSharedObject:
             )
         wallet = AsyncWallet(self._connection, self._key())
         memo = call_memo(method, arguments)
+        deadline = Deadline(timeout, OUTCOME_SECONDS)
         payment = await wallet.pay(self._address, pay, memo, id=id, timeout=timeout)
+        if wait_for_messages:
+            await self._wait_for_messages(deadline, id=payment.id)
         try:
             return returns.decode(payment.answer or b"", self._prefix)
         except SmtError as error:
@@ -345,6 +365,9 @@ class AsyncSharedObject:
 
         # The stream calls `begin` early if the application awaits it or enters `async with`.
         return AsyncStream(endpoints, items(), failed, begin)
+
+    async def _wait_for_messages(self, deadline: Deadline, **call: str) -> None:
+        await until_complete(self._endpoints, self._signer, deadline, object=self._address, **call)
 
     def _key(self) -> Signer:
         if self._signer is None:

@@ -144,7 +144,7 @@ class Registry:
         registry = await self.address(deadline, beside)
         call = Call(signer, registry, method, check_length(cbor2.dumps(values)), fuel=FUEL_MAX)
         try:
-            return await self._calls.operate(call, deadline)
+            return (await self._calls.operate(call, deadline)).value
         except SmtError as error:
             error.message += _ADVICE.get(error.kind, "")
             raise

@@ -276,6 +276,13 @@ impl Runner {
                 json!(sampler.with_id(step.id(3)?).buy(step.number(1), amount)?)
             }
             "pay out" => json!(sampler.pay_out(step.text(1).parse()?, step.number(2))?),
+            "pay out and wait" => {
+                json!(
+                    sampler
+                        .waiting_for_messages()
+                        .pay_out(step.text(1).parse()?, step.number(2))?
+                )
+            }
             "simulate add" => {
                 let tried = sampler.simulate::<i32>(ADD, &[&(step.number(1) as i32)])?;
                 let outcome =

@@ -45,6 +45,7 @@ mod request;
 mod signer;
 mod socket;
 mod submit;
+mod trace;
 mod url;
 mod wallet;
 mod watch;

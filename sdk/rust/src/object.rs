@@ -28,6 +28,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// After this many attempts at a read have found an endpoint behind, the next attempt uses a
 /// confirmed read. A dishonest endpoint may have made up a high ordinal, which would make all
@@ -46,6 +47,7 @@ pub struct SharedObject {
     signer: Option<Checked>,
     /// The request id of this client's calls.
     id: Option<RequestId>,
+    waits_for_messages: bool,
     /// The connection's state for this object, which includes the highest ordinal seen.
     shared: Arc<Shared>,
 }
@@ -61,7 +63,8 @@ impl SharedObject {
         let shared = connection.objects().shared(address);
         let connection =
             signer.map_or_else(|| connection.clone(), |signer| connection.with_login(signer));
-        SharedObject { connection, address, signer: signer.map(Checked::new), id: None, shared }
+        let signer = signer.map(Checked::new);
+        SharedObject { connection, address, signer, id: None, waits_for_messages: false, shared }
     }
 
     /// The object's address.
@@ -75,6 +78,36 @@ impl SharedObject {
     #[must_use]
     pub fn with_id(&self, id: impl Into<Option<RequestId>>) -> SharedObject {
         SharedObject { id: id.into(), ..self.clone() }
+    }
+
+    /// Returns a copy of this client whose calls the signer's own gas pays for.
+    #[must_use]
+    pub fn with_own_gas(&self) -> SharedObject {
+        SharedObject { connection: self.connection.with_own_gas(), ..self.clone() }
+    }
+
+    /// Returns a copy of this client whose calls also wait for all the payments and messages that
+    /// they cause. Their outcomes are the endpoint's word. After either of these errors, the call
+    /// itself has taken effect:
+    ///
+    /// - `message_refused`: a message was refused, or a reply method has failed. The detail
+    ///   `refusal` has the kind.
+    /// - `messages_pending`: the time is over. Repeat the call only with its id.
+    #[must_use]
+    pub fn waiting_for_messages(&self) -> SharedObject {
+        SharedObject { waits_for_messages: true, ..self.clone() }
+    }
+
+    /// Waits for the messages of a call that began at `start`, if this client does. `name` and
+    /// `value` identify the call in the request for its trace.
+    async fn wait_for_messages(&self, start: Instant, name: &str, value: String) -> Result<()> {
+        if !self.waits_for_messages {
+            return Ok(());
+        }
+        let query = json!({ "object": self.address.to_string(), name: value });
+        let connection = self.connection.since(start);
+        let waited = Box::pin(connection.wait_for_messages(&query)).await;
+        waited.map_err(|error| error.with(name, value).of_request(self.id, true))
     }
 
     pub(crate) fn signer(&self) -> Result<&Checked> {
@@ -144,7 +177,9 @@ impl SharedObject {
             // `unchecked` returns the user's signer without our wrapper that verifies its
             // signatures. The wallet adds such a wrapper itself.
             let wallet = Wallet::new(&object.connection, object.signer()?.unchecked());
+            let start = Instant::now();
             let paid = wallet.pay(object.address, pay, &memo[..], object.id, None).await?;
+            object.wait_for_messages(start, "id", paid.id.to_string()).await?;
             decode(&paid.answer.unwrap_or_default(), prefix)
         })
     }
@@ -152,10 +187,13 @@ impl SharedObject {
     /// Calls a method like [`change`](Self::change), but with the arguments and the answer in CBOR.
     pub async fn operate(&self, method: u32, arguments: &[u8]) -> Result<Outcome> {
         let (signer, terms) = (self.signer()?, Terms { object: self.address, method, arguments });
-        match self.id {
-            Some(id) => Box::pin(self.connection.operate_once(signer, terms, id)).await,
-            None => Box::pin(self.connection.operate(signer, terms)).await,
-        }
+        let start = Instant::now();
+        let outcome = match self.id {
+            Some(id) => Box::pin(self.connection.operate_once(signer, terms, id)).await?,
+            None => Box::pin(self.connection.operate(signer, terms)).await?,
+        };
+        self.wait_for_messages(start, "ordinal", outcome.ordinal.to_string()).await?;
+        Ok(outcome)
     }
 
     /// Reads a getter like [`Answer::get`] or [`Answer::confirmed`], but with the arguments and the

@@ -725,6 +725,17 @@ interface CallOptions extends WaitOptions {
      * at most once, within five minutes of the id's time. Its outcome is verified.
      */
     id?: string | undefined;
+    /** Whether the signer's own gas pays for this call. By default the client's option decides. */
+    ownGas?: boolean | undefined;
+    /**
+     * Whether to wait for all the payments and messages that the call causes, too. Their outcomes are
+     * the endpoint's word. After either of these errors, the call itself has taken effect:
+     *
+     * - `message_refused`: a message was refused, or a reply method has failed. `details.refusal` has
+     *   the kind.
+     * - `messages_pending`: the time is over. Repeat the call only with its id.
+     */
+    waitForMessages?: boolean | undefined;
 }
 /**
  * The options of a method that accepts money. If the call carries money, it is a payment, and `id`

@@ -27,7 +27,8 @@ import { bindMethods } from "./reactive.js";
 import { bytesField, textField, u64Field } from "./reply.js";
 import { OUT_OF_DATE } from "./retry.js";
 import { type Source, type Stream, streamOf } from "./stream.js";
-import { shared, type WaitOptions } from "./wait.js";
+import { waitForMessages } from "./trace.js";
+import { overall, shared, type WaitOptions } from "./wait.js";
 import { Wallet } from "./wallet.js";
 
 /**
@@ -65,6 +66,17 @@ export interface CallOptions extends WaitOptions {
    * at most once, within five minutes of the id's time. Its outcome is verified.
    */
   id?: string | undefined;
+  /** Whether the signer's own gas pays for this call. By default the client's option decides. */
+  ownGas?: boolean | undefined;
+  /**
+   * Whether to wait for all the payments and messages that the call causes, too. Their outcomes are
+   * the endpoint's word. After either of these errors, the call itself has taken effect:
+   *
+   * - `message_refused`: a message was refused, or a reply method has failed. `details.refusal` has
+   *   the kind.
+   * - `messages_pending`: the time is over. Repeat the call only with its id.
+   */
+  waitForMessages?: boolean | undefined;
 }
 
 /**
@@ -196,12 +208,14 @@ export class SharedObject {
     options?: CallOptions,
   ): Promise<T> {
     const make = async () => {
-      const { payer } = partsOf(this);
-      const call = { ...this.#encode(method, form, values), payer, id: options?.id };
+      const payer = options?.ownGas ? "caller" : partsOf(this).payer;
+      const call: Unsigned = { ...this.#encode(method, form, values), payer, id: options?.id };
+      const wait = overall(options);
       const { answer, ordinal } = await this.#connection
         .calls()
         .make(signerOf(partsOf(this)), call, options);
       succeeded.set(made, { object: this.#address, ordinal });
+      if (options?.waitForMessages) await this.#waitForMessages({ ordinal: `${ordinal}` }, wait);
       return this.#decode(returns, answer);
     };
     const made = make();
@@ -234,7 +248,9 @@ export class SharedObject {
       }
       const wallet = new Wallet(this.#connection, signerOf(partsOf(this)));
       const memo = callMemo(method, args);
+      const wait = overall(options);
       const paid = await wallet.pay(this.#address, pay, { memo, id, timeout, signal });
+      if (options.waitForMessages) await this.#waitForMessages({ id: paid.id }, wait);
       return this.#decode(returns, paid.answer!, { id: paid.id });
     };
     return make();
@@ -414,6 +430,15 @@ export class SharedObject {
     // Record the ordinal here too, because the call might have used another connection.
     this.#connection.calls().recordOrdinal(known.object, known.ordinal);
     return { first: known.ordinal, last: known.ordinal };
+  }
+
+  #waitForMessages(call: Record<string, string>, options: WaitOptions): Promise<void> {
+    return waitForMessages(
+      this.#connection,
+      { ...call, object: this.#address },
+      this.#login,
+      options,
+    );
   }
 
   /** Reads a getter's answer in CBOR, with retries. See `BEHIND_MAX` for replicas that lag. */

@@ -328,6 +328,11 @@ pub const COSTLY: &[Costly] = &[
         once(&["(call $arguments (i32.const 0))", &while_fuel(40_000, send)].concat()).module()
     }),
     ("gas-balances", || forever("(drop (call $gas))").module()),
+    ("storage-left", || forever("(drop (call $storage_left))").module()),
+    ("storage-left-with-changes", || {
+        let ask = while_fuel(400_000, "(drop (call $storage_left))");
+        once(&[times(650, &[KEY, WRITE].concat()), ask].concat()).module()
+    }),
     ("members", || {
         let name = "(i32.store (i32.const 92) (local.get $i)) (call $sponsor (i32.const 64) \
                     (i32.const 1))";

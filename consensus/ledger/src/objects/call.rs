@@ -18,6 +18,7 @@ use super::bill::{Bill, Expense};
 use super::failure::{out_of_fuel, read_only, refuse};
 use super::journal::VOLATILE;
 use super::queue::Request;
+use super::size::Storage;
 use super::state::{
     Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, after_all,
     before_own, nearest,
@@ -129,6 +130,9 @@ pub(super) trait Shard: Debug + Send + Sync {
 
     /// Returns whether this method of a program handles replies to messages.
     fn takes_replies(&self, program: &Digest, method: u32) -> bool;
+
+    /// Returns the settings that determine the storage limit of each object and key.
+    fn storage(&self) -> Storage;
 
     /// Calls a public method of the object that the call's context names.
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called;
@@ -290,6 +294,7 @@ impl Call {
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
                 notes.events.clear();
                 notes.calls.clear();
+                notes.awaited.clear();
                 // Drop all payments and messages. `planted` is true only in tests that inject this
                 // bug.
                 notes.sent.retain(|_| planted(Bug::PayDespiteFailure));
@@ -529,6 +534,7 @@ impl Call {
         self.notes.log.push_str(&notes.log);
         truncate(&mut self.notes.log, MAX_LOG_BYTES);
         self.notes.sent.extend(notes.sent);
+        self.notes.awaited.extend(notes.awaited);
         for call in notes.calls {
             if self.notes.calls.iter().all(|earlier| earlier.object != call.object) {
                 self.notes.calls.push(call);

@@ -70,6 +70,7 @@ fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
 /// usage and the programs' reference counts, and deletes the programs that are no longer needed.
 /// Returns the keys of all rows written.
 pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes) -> Vec<Bytes> {
+    changes.extend(ownership_rows(storage, states, &changes));
     changes.extend(program_rows(storage, states, &changes));
     let (mut tally, mut keys) =
         (Tally::default(), Vec::with_capacity(changes.len().saturating_add(1)));
@@ -87,6 +88,20 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
         keys.push(key);
     }
     keys
+}
+
+/// Returns the changes that keep the index of `records::owned` in step with the objects' records.
+fn ownership_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
+    let mut rows = Changes::new();
+    for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
+        let [old, new] = [states.get(full), value.as_deref()]
+            .map(|value| records::ownership_key(&storage.registry, full, value?));
+        if old != new {
+            rows.extend(old.map(|key| (key, None)));
+            rows.extend(new.map(|key| (key, Some(Bytes::default()))));
+        }
+    }
+    rows
 }
 
 /// Returns the further changes that follow from `changes` to the registry's records of objects.

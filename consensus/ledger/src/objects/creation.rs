@@ -87,7 +87,7 @@ impl Call {
         let instance = Instance {
             is_sealed: true,
             program_bytes,
-            heir: object,
+            heir: Some(object),
             ..Instance::new(program, no_owner())
         };
         self.write(&object_key(&object), Some(&instance.to_bytes()))

@@ -177,6 +177,9 @@ pub struct Method {
     /// Whether a message that calls this method is allowed to carry money.
     #[serde(default)]
     pub payable: bool,
+    /// Whether the object never pays the gas for a call of this method.
+    #[serde(default)]
+    pub caller_pays: bool,
 }
 
 impl Description {
@@ -239,9 +242,12 @@ impl Description {
             return Err(Defect::new(format!("the kind `init` and the id {INIT} belong together")));
         }
         if found.methods.iter().any(|method| {
-            method.payable && (method.kind != MethodKind::Mutator || method.id == UPGRADE)
+            (method.payable || method.caller_pays)
+                && (method.kind != MethodKind::Mutator || method.id == UPGRADE)
         }) {
-            return Err(Defect::new("only a mutator that clients call can be payable"));
+            return Err(Defect::new(
+                "only a mutator that clients call can be payable, or be paid by its caller",
+            ));
         }
         let is_good = |name: &str| {
             (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ')

@@ -10,6 +10,7 @@
 //! *allowance*, which is the maximum gas that the item may cost.
 
 use super::call::{Call, Called, Context, Shard};
+use super::failure::refuse;
 use super::lanes;
 use super::live::{Done, LiveObjects};
 use super::queue::Request;
@@ -18,6 +19,7 @@ use super::tab::{Tab, postage};
 use super::usage;
 use smt_consensus::budget::{Cost, ENTRY_BYTES, ENTRY_FUEL, Share, Used};
 use smt_consensus::ports::Ran;
+use smt_types::gas::Shortage;
 use smt_types::log::{Entry, Item, UPGRADE_STEP, ordinal, position_of};
 use smt_types::operation::Outcome;
 use smt_types::registry::RETRY;
@@ -235,9 +237,12 @@ impl LiveObjects {
         let context =
             Context { object, caller, behalf: caller, expires_us: operation.expires_us, ..context };
         let call = Call::new(context, &self.states, operation.fuel);
-        // `require_gas` turns the call into a failure if it costs more than the allowance.
-        let mut called =
-            self.require_gas(self.run_method(call, operation.method, &operation.arguments), done);
+        let mut called = if self.has_wrong_payer(operation) {
+            Called::failed(refuse(Shortage::CallerPays.word(), Shortage::CallerPays.to_string()))
+        } else {
+            // `require_gas` turns the call into a failure if it costs more than the allowance.
+            self.require_gas(self.run_method(call, operation.method, &operation.arguments), done)
+        };
         called.changes.extend(lane);
         Some(called)
     }

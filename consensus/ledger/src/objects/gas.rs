@@ -37,8 +37,10 @@ use smt_types::{Address, Canonical};
 pub struct Gas {
     /// The gas that is left.
     pub balance: u64,
-    /// The reserve for the owner and the members. Guests cannot take the balance below it.
+    /// The gas that is kept from guests while there are members.
     pub kept: u64,
+    /// Whether an object that shares this gas has ever named a member.
+    pub(super) has_distant_members: bool,
     /// The rates at which an object pays for its members and guests.
     pub rates: Rates,
     /// The debt of all guests together.
@@ -46,6 +48,12 @@ pub struct Gas {
 }
 
 impl Gas {
+    /// Returns the part of the balance of `holder` that guests cannot spend.
+    pub(super) fn reserve(&self, states: &States, holder: &Address) -> u64 {
+        let mut members = states.with_prefix([&holder.0[..], MEMBERS].concat());
+        if self.has_distant_members || members.next().is_some() { self.kept } else { 0 }
+    }
+
     /// Returns a copy with `gas` added to the balance, or `None` if the balance would overflow.
     ///
     /// The reserve (`kept`) becomes half of the added gas, unless what remains of the old reserve
@@ -190,13 +198,16 @@ impl Purse {
     /// Returns the part of the balance that this purse may spend, and the rate and debt if a rate
     /// applies.
     fn read(&self, states: &States) -> (u64, Option<(u64, Debt)>) {
-        let Gas { balance, kept, rates, guests } = get(states, &self.holder);
+        let gas @ Gas { balance, rates, guests, .. } = get(states, &self.holder);
         match (self.role, &self.member) {
             (Role::Owner, _) => (balance, None),
             (Role::Member, Some(key)) => {
                 (balance, Some((rates.member, size::value(states.get(key)))))
             }
-            _ => (balance.saturating_sub(kept), Some((rates.guests, guests))),
+            _ => (
+                balance.saturating_sub(gas.reserve(states, &self.holder)),
+                Some((rates.guests, guests)),
+            ),
         }
     }
 

@@ -180,10 +180,10 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap(
             "smt",
             "then",
-            |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32| {
+            |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32, gas: u64| {
                 let arguments = copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?;
                 // Name the method that handles the reply to the call's latest payment or message.
-                with_call(&mut caller, |call| call.then(method, arguments))
+                with_call(&mut caller, |call| call.then(method, arguments, gas))
             },
         )?
         .func_wrap("smt", "declare_gas", |mut caller: Caller<'_, Run>, gas: u64| {
@@ -192,6 +192,9 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         })?
         .func_wrap("smt", "gas", |mut caller: Caller<'_, Run>| {
             with_call(&mut caller, Call::gas_left)
+        })?
+        .func_wrap("smt", "storage_left", |mut caller: Caller<'_, Run>| {
+            with_call(&mut caller, Call::storage_left)
         })?
         .func_wrap("smt", "sponsor", |mut caller: Caller<'_, Run>, member: u32, is_member: u32| {
             let member = read_address(&caller, member)?;

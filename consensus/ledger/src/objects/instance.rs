@@ -41,9 +41,10 @@ pub struct Instance {
     /// The bytes of the object's quota that its program takes. This is 0 if the object's owner
     /// published the program, because the owner's quota then covers it.
     pub program_bytes: u64,
-    /// The address that gets what this object leaves behind, if its owner has ended first or if it
-    /// has none. It is always a key or a founded object, because those cannot end.
-    pub heir: Address,
+    /// The key or founded object at the top of this object's chain of owners, once that chain can
+    /// no longer be followed: because this object or its owner has ended, or because it has no
+    /// owner. The heir cannot end, and gets what nobody else is left to take.
+    pub heir: Option<Address>,
 }
 
 impl Instance {
@@ -57,7 +58,7 @@ impl Instance {
             creator: None,
             ancestor: None,
             program_bytes: 0,
-            heir: owner,
+            heir: None,
         }
     }
 

@@ -454,6 +454,10 @@ impl LiveObjects {
 }
 
 impl Shard for LiveObjects {
+    fn storage(&self) -> Storage {
+        LiveObjects::storage(self)
+    }
+
     /// Returns whether `program` declares `method` as a handler for the replies to its messages.
     fn takes_replies(&self, program: &Digest, method: u32) -> bool {
         self.module(program).is_some_and(|module| {

@@ -28,11 +28,11 @@ use super::live::{Done, LiveObjects};
 use super::pending::{self, Pending};
 use super::queue::Source;
 use super::removal::forward_to_heir;
-use super::tab::Tab;
+use super::tab::{self, Tab};
 use ciborium::Value;
 use smt_consensus::planted::{Bug, planted};
 use smt_types::credit::{Content, Credit};
-use smt_types::gas::{CALL_GAS, REPLY_GAS};
+use smt_types::gas::{CALL_GAS, REPLY_GAS, Shortage};
 use smt_types::operation::{Cause, DueCall, Failure, Notes};
 use smt_types::payment::MAX_SENT_BYTES;
 use smt_types::{Address, Amount, Bounded, Epoch, Seq};
@@ -68,7 +68,9 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
         }
         Err(failure) => message.refused(failure.word(), &failure.text),
     };
-    called.notes.sent.push(reply);
+    // The reply goes first, so that the sender has settled what the receiver has accepted before
+    // the receiver's own messages spend it.
+    called.notes.sent.insert(0, reply);
     called.notes.due = Some(DueCall { credit: Some(message), method, arguments });
     called
 }
@@ -168,9 +170,9 @@ impl LiveObjects {
 
     /// Runs a message, and pays for it with the gas that came with it.
     ///
-    /// If the call succeeds and costs more than that gas, the receiver pays the rest. A failed call
-    /// costs the receiver nothing. The reason is that nothing filters out messages that will fail,
-    /// whereas a gateway simulates an operation first.
+    /// If the call succeeds and costs more than that gas, the receiver pays the rest, unless the
+    /// method's caller pays. A failed call costs the receiver nothing. The reason is that nothing
+    /// filters out messages that will fail, whereas a gateway simulates an operation first.
     pub(super) fn receive(&self, message: Credit, context: Context, done: &mut Done) -> Called {
         // The registry never pays for its callers. So if an object sends a message to the registry,
         // the sender pays any cost beyond the prepaid gas.
@@ -198,10 +200,16 @@ impl LiveObjects {
             Ok(called) => called,
             Err(failure) => (Called::failed(failure), 0, Vec::new()),
         };
-        // `require_gas` turns the call into a failure if the tab does not cover its cost.
-        let called = with_reply(self.require_gas(called, done), message, method, arguments);
-        // With an allowance of 0, the failed call takes nothing from the purse.
-        if let Some(tab) = done.tab.as_mut().filter(|_| called.outcome.is_err()) {
+        let is_prepaid = self.is_paid_by_caller(&message.payee, method);
+        let called = if is_prepaid {
+            // This holds without prices too, so that a development network shows the mistake.
+            tab::limit(&self.states, called, message.gas(), Shortage::CallerPays)
+        } else {
+            self.require_gas(called, done)
+        };
+        let called = with_reply(called, message, method, arguments);
+        // With an allowance of 0, the call takes nothing from the purse.
+        if let Some(tab) = done.tab.as_mut().filter(|_| is_prepaid || called.outcome.is_err()) {
             tab.allowance = 0;
         }
         called
@@ -244,9 +252,10 @@ impl LiveObjects {
             Purse::of(&self.registry, &self.states, &context.object, &pending.behalf)
                 .for_follow_up()
         });
-        done.tab = purse.map(|purse| Tab::new(purse, REPLY_GAS, &self.states, context.time_us));
+        let prepaid = REPLY_GAS.saturating_add(pending.gas);
+        done.tab = purse.map(|purse| Tab::new(purse, prepaid, &self.states, context.time_us));
         let underfunded_tab = done.tab.as_ref().filter(|tab| tab.allowance < CALL_GAS);
-        let fuel = if underfunded_tab.is_some() { REPLY_GAS } else { MAX_FUEL };
+        let fuel = if underfunded_tab.is_some() { prepaid.min(MAX_FUEL) } else { MAX_FUEL };
         let (called, due) =
             self.call_with_reply(Call::new(context, &self.states, fuel), &pending)?;
         let mut called = match (underfunded_tab, &called.outcome) {

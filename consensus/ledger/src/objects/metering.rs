@@ -20,7 +20,7 @@ use smt_consensus::budget::Share;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Unpaid;
 use smt_types::gas::{CALL_GAS, FEE_GAS, Payer, Role, Shortage};
-use smt_types::{Address, Amount, LaneId};
+use smt_types::{Address, Amount, LaneId, Operation};
 
 /// The gas and the fuel that it costs to wake an object whose scheduled calls have been waiting for
 /// a refill.
@@ -46,6 +46,26 @@ impl LiveObjects {
     #[must_use]
     pub fn gas(&self, holder: &Address) -> Gas {
         gas::get(&self.states, holder)
+    }
+
+    /// Returns the part of a holder's balance that guests cannot spend.
+    #[must_use]
+    pub fn reserve(&self, holder: &Address) -> u64 {
+        self.gas(holder).reserve(&self.states, holder)
+    }
+
+    /// Returns whether `object` never pays for calls of `method`.
+    pub(super) fn is_paid_by_caller(&self, object: &Address, method: u32) -> bool {
+        let module = self.instance(object).and_then(|instance| self.module(&instance.program));
+        module.is_some_and(|it| it.description.method(method).is_some_and(|it| it.caller_pays))
+    }
+
+    /// Returns whether an operation asks its object to pay for a method whose caller has to.
+    #[must_use]
+    pub fn has_wrong_payer(&self, operation: &Operation) -> bool {
+        self.limits.prices.is_some()
+            && operation.payer == Payer::Object
+            && self.is_paid_by_caller(&operation.object, operation.method)
     }
 
     /// Returns the object whose gas, rates and members `object` uses. This is normally `object`

@@ -18,12 +18,14 @@
 
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
+use super::charges;
 use super::failure::{out_of_fuel, read_only, refuse};
 use super::pending::{self, Pending};
 use super::queue::{Counters, Head, Queued, Request, Source, counters_key};
+use super::size::{quota_key, usage_key};
 use super::state::decode;
 use smt_types::credit::{Content, Credit};
-use smt_types::gas::DECLARED_GAS;
+use smt_types::gas::{CALL_GAS, DECLARED_GAS};
 use smt_types::operation::{Cause, Failure, NestedCall, Outcome};
 use smt_types::payment::{MAX_SENT_BYTES, call_memo, check_form};
 use smt_types::{Address, Amount, Bounded, Canonical, Domain, PaymentId, Seq, hash};
@@ -103,6 +105,25 @@ impl Call {
         let key = counters_key(&self.context.object);
         self.reads.push((key.to_vec(), key.to_vec()));
         Ok(self.counters().balance)
+    }
+
+    /// Returns how many more bytes the object can store, after the operation's changes so far.
+    pub(super) fn storage_left(&mut self) -> Result<u64, Failure> {
+        let (object, storage) = (self.context.object, self.objects()?.storage());
+        let requests = u64::try_from(self.requests.len()).unwrap_or(u64::MAX);
+        self.pay(self.changes_fuel().saturating_add(CHANGE_FUEL.saturating_mul(requests)), 0)?;
+        let keys = [quota_key(&object), usage_key(&object)];
+        self.reads.extend(keys.iter().map(|key| (key.to_vec(), key.to_vec())));
+        let (quota, before) =
+            (self.read_accounting_row(&keys[0])?, self.read_accounting_row(&keys[1])?);
+        let tally = charges::with_requests(&storage, &self.states, &self.changes, &self.requests);
+        let used = tally.0.get(&object).map_or(before, |(_, after)| *after).bytes();
+        Ok(storage.capacity(&object, quota).saturating_sub(used))
+    }
+
+    /// Returns the fuel for going through the operation's changes so far.
+    fn changes_fuel(&self) -> u64 {
+        CHANGE_FUEL.saturating_mul(u64::try_from(self.changes.len()).unwrap_or(u64::MAX))
     }
 
     /// Pays `amount` to `payee`, taking the amount and the fee from the object's balance. The memo
@@ -242,11 +263,17 @@ impl Call {
     }
 
     /// Names the method that handles the reply to this call's latest payment or message.
-    /// `arguments` is a CBOR array, whose items are passed to the method after the reply.
+    /// `arguments` is a CBOR array, whose items are passed to the method after the reply. `gas` is
+    /// paid now for that method, on top of the usual postage.
     ///
     /// A payment that calls no program, such as one to a key, would never get a reply. So a
     /// successful reply is queued for it at once, and a program can treat all its payees alike.
-    pub(super) fn then(&mut self, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
+    pub(super) fn then(
+        &mut self,
+        method: u32,
+        arguments: Vec<u8>,
+        gas: u64,
+    ) -> Result<(), Failure> {
         self.begin_effect(WRITE_FUEL, arguments.len())?;
         let (object, bad) = (self.context.object, |text: &str| refuse("bad_then", text));
         if !self.objects()?.takes_replies(&self.context.program, method) {
@@ -257,17 +284,24 @@ impl Call {
         {
             return Err(bad("`then` takes an array of at most 22 arguments and 1 KiB"));
         }
+        if gas > CALL_GAS {
+            return Err(refuse("bad_gas", format!("a reply has at most {CALL_GAS} more gas")));
+        }
         let (to, number) =
             self.latest.take().ok_or_else(|| bad("`then` must follow a payment or message"))?;
         let then = Some((method, arguments));
-        if let Some(key) = number.map(|number| pending::key(&object, number)) {
-            let pending = Pending { then, ..self.get(&key).and_then(decode).unwrap_or_default() };
+        if let Some(number) = number {
+            self.notes.awaited.push((object, number, gas));
+            let key = pending::key(&object, number);
+            let pending =
+                Pending { then, gas, ..self.get(&key).and_then(decode).unwrap_or_default() };
             self.changes.insert(key, Some(pending.to_bytes().into()));
             return Ok(());
         }
         // No message is pending, so make up one that already has its reply, and queue that reply.
         let (seq, call) =
             self.count(object, |counters| (counters.next_message(), counters.next_call()));
+        self.notes.awaited.push((object, seq, gas));
         let (payment, content) = (
             PaymentId::of_message(&object, seq).reply(),
             Content::Answer(Bounded::truncated(vec![NULL])),
@@ -276,7 +310,7 @@ impl Call {
             Some(Credit { payer: to, seq, payment, payee: object, amount: Amount::ZERO, content });
         self.add_pending(
             seq,
-            &Pending { to, behalf: self.context.behalf, then, reply, ..Pending::default() },
+            &Pending { to, behalf: self.context.behalf, then, gas, reply, ..Pending::default() },
         );
         let queued = Queued::arrival(self.context.time_us, call, Source::Reply(seq));
         self.requests.push((object, Request::Schedule(Box::new(queued))));
@@ -343,7 +377,8 @@ impl Call {
         self.spend(Expense::Host, READ_FUEL, arguments.len())?;
         self.objects()?;
         let outcome = match () {
-            () if object != self.context.registry
+            () if object.is_object()
+                && object != self.context.registry
                 && object.family() != self.context.object.family() =>
             {
                 Err(refuse(
@@ -406,10 +441,7 @@ impl Call {
         nested: NestedCall,
         enter: impl FnOnce(&dyn Shard, Call) -> Called,
     ) -> Result<Outcome, Failure> {
-        self.pay(
-            CHANGE_FUEL.saturating_mul(u64::try_from(self.changes.len()).unwrap_or(u64::MAX)),
-            0,
-        )?;
+        self.pay(self.changes_fuel(), 0)?;
         let chain = [self.chain.as_slice(), &[self.context.object]].concat();
         if chain.len() >= CHAIN_MAX {
             let text =

@@ -35,6 +35,8 @@ pub struct Pending {
     /// The sender's method that handles the reply, and a CBOR array of extra arguments for that
     /// method.
     pub then: Option<(u32, Vec<u8>)>,
+    /// The gas that has been paid for that method, on top of the usual postage.
+    pub gas: u64,
     /// The reply, once it has arrived.
     pub reply: Option<Credit>,
     /// If the reply's method has failed, this holds that method, the ordinal of its first run, and

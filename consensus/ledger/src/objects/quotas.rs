@@ -112,8 +112,11 @@ impl LiveObjects {
         let users = users
             .iter()
             .map(|(program, count)| (users_key(program), Some(count.to_bytes().into())));
-        let counted: BTreeMap<Bytes, Option<Bytes>> = tally.rows().chain(users).collect();
-        let stored = self.ledger_rows(b'b').chain(self.ledger_rows(b'p'));
+        let owned = self.states.iter().filter_map(|(key, value)| {
+            Some((records::ownership_key(&self.registry, &key, value)?, Some(Bytes::default())))
+        });
+        let counted: BTreeMap<_, _> = tally.rows().chain(users).chain(owned).collect();
+        let stored = [b'b', b'h', b'p'].into_iter().flat_map(|kind| self.ledger_rows(kind));
         let stored: BTreeMap<Bytes, Option<Bytes>> =
             stored.map(|(key, row)| (key.into(), Some(row.into()))).collect();
         if let Some(key) =
@@ -185,7 +188,8 @@ impl LiveObjects {
 
     /// Returns the ledger's own bookkeeping rows of one kind. Their keys begin with the all-zero
     /// address and the letter `kind`: `b` for usages, `c` for balances and counters, `g` for gas,
-    /// `p` for the counts of a program's objects, `q` for queued calls, and `u` for quotas.
+    /// `h` for the index of owned objects, `p` for the counts of a program's objects, `q` for
+    /// queued calls, and `u` for quotas.
     fn ledger_rows(&self, kind: u8) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
         self.states.with_prefix(full_key(&Address::default(), &[kind]))
     }

@@ -18,7 +18,7 @@
 
 use super::instance::Instance;
 use super::size::{Charge, OBJECT_BYTES, Usage, compiled_cost, row_cost};
-use super::state::{States, decode, full_key};
+use super::state::{Bytes, States, decode, full_key, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 pub use smt_types::registry::PART_BYTES;
 use smt_types::{Address, Canonical, Digest};
@@ -199,6 +199,23 @@ pub(super) fn programs_used(
         .flatten()
         .into_iter()
         .flat_map(|instance| instance.programs())
+}
+
+/// If a row is the record of an object that another object owns, and it has no heir yet, returns
+/// the key under which [`owned`] finds it: the all-zero address, `h`, the owner and the object.
+pub(super) fn ownership_key(registry: &Address, full: &[u8], value: &[u8]) -> Option<Bytes> {
+    let object = full.strip_prefix(&registry.0[..])?.strip_prefix(OBJECT)?;
+    let Instance { owner, heir, .. } = decode(value)?;
+    (owner.is_object() && heir.is_none()).then(|| ledger_key(b'h', &[&owner.0, object]))
+}
+
+/// Returns the objects that the object `owner` owns, and that have no heir yet.
+pub(super) fn owned<'a>(
+    states: &'a States,
+    owner: &Address,
+) -> impl Iterator<Item = Address> + use<'a> {
+    let rows = states.with_prefix(ledger_key(b'h', &[&owner.0]));
+    rows.filter_map(|(key, _)| key.last_chunk().copied().map(Address))
 }
 
 /// Returns the full keys of all rows of a program that has no publisher, so that they can be

@@ -153,6 +153,11 @@ impl Call {
             // longer have to wait for the guests' gas. Wake the object's queue.
             self.requests.push((self.context.object, Request::Wake(0)));
         }
+        let holder = self.gas_holder(&self.context.object);
+        if is_member && holder != self.context.object {
+            let row = Gas { has_distant_members: true, ..size::value(self.get(&gas_key(&holder))) };
+            self.changes.insert(gas_key(&holder), size::row(&row));
+        }
         Ok(())
     }
 }

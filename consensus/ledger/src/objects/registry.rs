@@ -217,9 +217,6 @@ impl Registry {
         // quota, the new owner could keep the publisher from ever getting that storage deposit
         // back.
         let program_bytes = call.program_bytes(&found.program, None)?;
-        if owner == object {
-            return Err(invalid_arguments("an object cannot own itself. To give it up, seal it"));
-        }
         if owner == Address::default() {
             return Err(invalid_arguments(
                 "nobody has the address of zeros. To give an object up, seal it",
@@ -232,10 +229,14 @@ impl Registry {
                 "an object can own only objects of its family: create it with `--near`",
             ));
         }
-        // An owner that is an object may end first. Its own heir then takes its place.
-        let heir = if owner.is_object() { Registry::find(call, &owner)?.heir } else { owner };
+        if owner.is_object() {
+            Registry::find(call, &owner)?;
+        }
         // Without an `ancestor`, the object pays its own gas too.
-        let instance = Instance { owner, creator, ancestor: None, program_bytes, heir, ..found };
+        let instance =
+            Instance { owner, creator, ancestor: None, program_bytes, heir: None, ..found };
+        // This fails if the object would own itself.
+        call.find_heir(&object, &instance)?;
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&())
     }
@@ -420,7 +421,8 @@ impl Registry {
         call.set_row(counters_key(&object), None)?;
         // Charge the fuel here, because `remove_object` charges none for its writes.
         call.pay(WRITE_FUEL.saturating_mul(3), 0)?;
-        call.remove_object(&object, instance);
+        let heir = call.find_heir(&object, &instance)?;
+        call.remove_object(&object, instance, heir);
         answer(&())
     }
 }

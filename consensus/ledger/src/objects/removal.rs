@@ -4,13 +4,15 @@
 //! queue (`scheduled.rs`), and delete its state (`upgrade.rs`).
 //!
 //! The storage units of a removed object move to the quota of its creator or owner. If neither
-//! exists, they go to its *heir*, which is a key or a founded object and so cannot end. The deposit
-//! that was paid for them is not refunded automatically. Such a refund would belong to no call, and
-//! every payment by the registry should come from a call whose outcome clients can look up.
+//! exists, they go to its [heir](Instance::heir), which is looked up only when an object ends, so
+//! that it follows every sale until then. The deposit that was paid for them is not refunded
+//! automatically. Such a refund would belong to no call, and every payment by the registry should
+//! come from a call whose outcome clients can look up.
 
-use super::call::Call;
+use super::bill::Expense;
+use super::call::{Call, READ_FUEL};
 use super::creation::no_owner;
-use super::failure::{refuse, unknown_object};
+use super::failure::{invalid_arguments, refuse, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
 use super::outbound::SEND_FUEL;
 use super::queue::Counters;
@@ -57,6 +59,28 @@ impl Call {
             .filter(|found| !found.is_removed())
     }
 
+    /// Follows the chain of owners from the record of `object`, and returns the key or founded
+    /// object at its top. Fails if the chain leads back to `object`.
+    pub(super) fn find_heir(
+        &mut self,
+        object: &Address,
+        record: &Instance,
+    ) -> Result<Address, Failure> {
+        let (mut owner, mut heir) = (record.owner, record.heir);
+        while heir.is_none() && owner.is_object() {
+            if owner == *object {
+                let text =
+                    "an object cannot own itself, not even through others. To give it up, seal it";
+                return Err(invalid_arguments(text));
+            }
+            self.spend(Expense::Read, READ_FUEL, 0)?;
+            // A removed owner keeps its record until all that it owns has an heir.
+            let found = self.get(&instance_key(&self.context.registry, &owner)).and_then(decode);
+            Instance { owner, heir, .. } = found.ok_or_else(unknown_object)?;
+        }
+        Ok(heir.unwrap_or(owner))
+    }
+
     /// Marks the called object for removal when this call succeeds, and charges the fuel for that.
     pub(super) fn destroy(&mut self) -> Result<(), Failure> {
         // This charges the fuel, and fails in a read-only call and during an upgrade.
@@ -78,8 +102,7 @@ impl Call {
     /// balance to its owner or, if it has none, to the founded object from which it descends.
     pub(super) fn remove_own_object(&mut self) -> Result<(), Failure> {
         let (object, counters) = (self.context.object, self.counters());
-        let mut instance =
-            self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
+        let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
         if instance.owner == no_owner() && instance.creator.is_none() {
             // This is a *founded* object: it has no owner, and its address depends only on the
             // arguments with which it was created. If it were destroyed, anyone could create it
@@ -87,35 +110,36 @@ impl Call {
             return Err(refuse("not_allowed", "a founded object cannot be destroyed"));
         }
         check_no_pending(&counters)?;
-        // An owner that is an object may have changed hands since the heir was recorded.
-        if let Some(owner) = self.instance(&self.context.registry, &instance.owner) {
-            instance.heir = owner.heir;
-        }
+        let heir = self.find_heir(&object, &instance)?;
         if counters.balance != Amount::ZERO {
-            // The descendants of a founded object have no owner either. Their `ancestor` is that
-            // founded object, which exists for ever.
-            let founded = instance.ancestor.filter(|_| instance.owner == no_owner());
+            let payee = if instance.owner == no_owner() { heir } else { instance.owner };
             // Send the balance as a reply. A reply costs no fee, so even the smallest balance can
             // leave, and an owner that is an object cannot send it back. But such an owner may have
             // ended by the time the reply arrives, so name the heir for `forward_to_heir`.
             let content = if instance.owner.is_object() {
-                Content::Answer(Bounded::truncated(instance.heir.0.to_vec()))
+                Content::Answer(Bounded::truncated(heir.0.to_vec()))
             } else {
                 destroyed()
             };
-            self.send(founded.unwrap_or(instance.owner), counters.balance, content)?;
+            self.send(payee, counters.balance, content)?;
         }
-        self.remove_object(&object, instance);
+        self.remove_object(&object, instance, heir);
         Ok(())
     }
 
     /// Marks an object as removed in the registry. The removal is recorded as an upgrade with the
     /// step `Remove`, because upgrades already have the means to delete a state over many log
     /// entries.
-    pub(super) fn remove_object(&mut self, object: &Address, mut instance: Instance) {
+    pub(super) fn remove_object(
+        &mut self,
+        object: &Address,
+        mut instance: Instance,
+        heir: Address,
+    ) {
         let registry = self.context.registry;
         let mut set =
             |key: Vec<u8>, value: &[u8]| self.changes.insert(key.into(), Some(value.into()));
+        instance.heir = Some(heir);
         instance.upgrade = Some(Upgrade {
             program: instance.program,
             step: Step::Remove,

@@ -276,7 +276,7 @@ impl Stopped {
         let (balance, kept) =
             convert(gas.balance).zip(convert(gas.kept)).ok_or(TooMuchGas(self.shard))?;
         // The guests' recent gas use (`Debt`) is reset.
-        Ok(Gas { balance, kept, rates: gas.rates, guests: Debt::default() })
+        Ok(Gas { balance, kept, guests: Debt::default(), ..gas })
     }
 }
 

@@ -40,19 +40,20 @@ impl Tab {
     /// Otherwise turns the call into a failure, which discards its effects. `states` is the
     /// objects' state before the call.
     pub(super) fn admit(&self, states: &States, called: Called) -> Called {
-        // Estimate the bytes that the call's outcome, messages and changes will be charged.
-        let bytes =
-            usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
-        // `budget_fuel` is the fuel used, plus any surcharge for a large memory.
-        let gas = Cost { fuel: called.budget_fuel(), bytes }.gas().saturating_add(postage(&called));
-        if called.outcome.is_err() || gas <= self.prepaid.saturating_add(self.allowance) {
-            return called;
-        }
-        called.fail(refuse(
-            self.shortage.word(),
-            format!("the call would cost {gas} gas, and {}", self.shortage),
-        ))
+        limit(states, called, self.prepaid.saturating_add(self.allowance), self.shortage)
     }
+}
+
+/// Fails a successful call with `shortage` if it costs more than `gas_max`.
+pub(super) fn limit(states: &States, called: Called, gas_max: u64, shortage: Shortage) -> Called {
+    // Estimate the bytes that the call's outcome, messages and changes will be charged.
+    let bytes = usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
+    // `budget_fuel` is the fuel used, plus any surcharge for a large memory.
+    let gas = Cost { fuel: called.budget_fuel(), bytes }.gas().saturating_add(postage(&called));
+    if called.outcome.is_err() || gas <= gas_max {
+        return called;
+    }
+    called.fail(refuse(shortage.word(), format!("the call would cost {gas} gas, and {shortage}")))
 }
 
 /// Returns the gas that a call pays in advance for its messages and their replies. Messages with
@@ -72,5 +73,6 @@ pub(super) fn postage(called: &Called) -> u64 {
     };
     let replies =
         called.requests.iter().filter(|(_, request)| is_reply(request)).map(|_| REPLY_GAS);
-    messages.chain(replies).fold(0, u64::saturating_add)
+    let declared = called.notes.awaited.iter().map(|(.., gas)| *gas);
+    messages.chain(replies).chain(declared).fold(0, u64::saturating_add)
 }

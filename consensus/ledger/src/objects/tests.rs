@@ -2,6 +2,7 @@
 
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
+mod assets;
 mod budget;
 mod crypto;
 mod engine;
@@ -10,6 +11,7 @@ mod fuel;
 mod gas;
 mod lanes;
 mod life;
+mod local;
 #[cfg(target_os = "linux")]
 mod memory;
 mod messages;

@@ -41,7 +41,7 @@ use super::instance::{Instance, Step};
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
 use super::queue::{counters_key, failing_key, heads};
-use super::records::{instance_key, turn_key, upgrade_key};
+use super::records::{self, instance_key, turn_key, upgrade_key};
 use super::state::{Bytes, Changes, MAX_KEY_BYTES, SAVED};
 use super::tab::Tab;
 use super::tables::FILL_INDEX;
@@ -61,6 +61,9 @@ const MOVE_MAX: usize = 1_000;
 
 /// The maximum number of scheduled calls that a step of a removal cancels.
 const CANCEL_MAX: usize = 64;
+
+/// The maximum number of objects that get an heir in one step of their owner's removal.
+const HEIRS_MAX: usize = 64;
 
 /// The approximate limit on the bytes that one step copies.
 const MOVE_BYTES: usize = 256 << 10;
@@ -120,7 +123,7 @@ impl LiveObjects {
         if done.tab.as_ref().is_some_and(|tab| tab.allowance < CALL_GAS)
             && instance.upgrade.as_mut().is_some_and(|upgrade| upgrade.undo())
         {
-            "the object has too little gas. Buy more with `smt-node object fund --gas`, and \
+            "the object has too little gas. Buy more with `smt-node object fund --gas-money`, and \
              upgrade it again"
                 .clone_into(&mut instance.error);
         }
@@ -197,19 +200,20 @@ impl LiveObjects {
                     Some(last.map_or_else(|| Step::Clear(vec![SAVED.to_vec()]), Step::Restore)),
                 )
             }
+            Step::Remove if records::owned(&self.states, object).next().is_some() => {
+                (self.pass_on_heir(object, instance.heir), Some(Step::Remove))
+            }
             Step::Remove => match self.delete(&object.0, &[]) {
                 // Once the state and the queue of waiting calls are empty, delete the object's
                 // record.
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
-                    // The storage and gas go to the object's creator, or failing that to its owner.
-                    // If neither exists, they go to the heir in its record, which cannot end.
+                    // The storage returns to the object's creator, which has lent it. The gas goes
+                    // to the owner. What neither can take goes to the heir, which cannot end.
+                    let exists = |heir: &Address| !heir.is_object() || self.has(heir);
                     let owner = Some(instance.owner).filter(|owner| *owner != no_owner());
-                    let mut heirs = instance.creator.into_iter().chain(owner);
-                    let heir = heirs
-                        .find(|heir| !heir.is_object() || self.has(heir))
-                        .unwrap_or(instance.heir);
-                    // The first `hand_back` moves the storage quota, and the second moves the gas.
-                    let mut changes = hand_back(&self.states, object, &heir);
+                    let heir = owner.filter(exists).or(instance.heir).unwrap_or(self.registry);
+                    let lender = instance.creator.filter(exists).unwrap_or(heir);
+                    let mut changes = hand_back(&self.states, object, &lender);
                     changes.extend(gas::hand_back(&self.states, object, &heir));
                     // Delete the object's record, its counters and its last failed scheduled call.
                     let rows = [
@@ -247,6 +251,16 @@ impl LiveObjects {
         let bytes = u64::try_from(changes.iter().map(size).sum::<usize>()).unwrap_or(u64::MAX);
         let moved = u64::try_from(changes.len()).unwrap_or(u64::MAX).saturating_mul(MOVE_FUEL);
         (changes, moved.saturating_add(bytes.saturating_mul(BYTE_FUEL)))
+    }
+
+    /// Returns the changes that give `heir` to the next few objects that a removed object owns.
+    /// Each object gets an heir only once, so its creation has paid for this work.
+    fn pass_on_heir(&self, removed: &Address, heir: Option<Address>) -> Changes {
+        let record = |owned| {
+            let instance = Instance { heir, ..self.instance(&owned)? };
+            Some((instance_key(&self.registry, &owned).into(), Some(instance.to_bytes().into())))
+        };
+        records::owned(&self.states, removed).take(HEIRS_MAX).filter_map(record).collect()
     }
 
     /// Returns the step that follows saving the state. It builds the new or changed indexes if

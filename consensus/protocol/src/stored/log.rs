@@ -7,7 +7,7 @@ use smt_types::log::{Entry, Item, LogCertificate, LogVote};
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::operation::{Notes, Outcome};
 use smt_types::verdict::CallId;
-use smt_types::{Address, Canonical, Digest, Domain, Epoch, OperationId, Seq, hash};
+use smt_types::{Address, Canonical, Digest, Domain, Epoch, OperationId, PaymentId, Seq, hash};
 
 /// Returns all entries of a term from a position on.
 pub fn entries_from(
@@ -90,6 +90,22 @@ pub(crate) fn notes_key(id: &OperationId) -> Vec<u8> {
     [&id.0.0[..], &[1]].concat()
 }
 
+/// Returns the id of the operation that has run the payment, message or reply `cause`.
+#[must_use]
+pub fn caused_by(reader: &dyn Reader, cause: &PaymentId) -> Option<OperationId> {
+    get(reader, Column::Outcome, &cause_key(cause))
+}
+
+/// Returns the write by which [`caused_by`] finds an operation, if a credit has caused it.
+pub(crate) fn put_cause(notes: &Notes, id: OperationId) -> Option<Write> {
+    let cause = notes.due.as_ref()?.credit.as_ref()?;
+    Some(put(Column::Outcome, cause_key(&cause.payment), &id))
+}
+
+fn cause_key(cause: &PaymentId) -> Vec<u8> {
+    [&cause.0.0[..], &[3]].concat()
+}
+
 /// Returns the id, the method and the hash of the arguments of the attempt of `call` that has run.
 pub(crate) fn first_attempt(
     reader: &dyn Reader,
@@ -114,7 +130,11 @@ pub(crate) fn delete_outcomes(reader: &dyn Reader, entry: &Entry) -> (Vec<Write>
         let Some((id, outcome)) = outcome_at(reader, ordinal, item) else { continue };
         bytes = bytes.saturating_add(outcome.map_or(0, |answer| answer.len()));
         keys.extend([id.0.0.to_vec(), notes_key(&id)]);
-        keys.extend(put_first_attempt(item, id).map(|row| row.key));
+        let row = match item {
+            Item::Due { .. } => put_cause(&notes(reader, &id), id),
+            _ => put_first_attempt(item, id),
+        };
+        keys.extend(row.map(|row| row.key));
     }
     (keys.into_iter().map(|key| delete(Column::Outcome, key)).collect(), bytes)
 }

@@ -385,9 +385,11 @@ impl Books {
             Role::Member => (rates.member, Some(bill.behalf)),
             Role::Guest => (rates.guests, None),
         };
+        let has_members =
+            self.members.iter().any(|(object, _)| sponsor(step.before, *object) == bill.holder);
         hold!(
             RATES,
-            member.is_some() || gas + kept <= balance,
+            member.is_some() || !has_members || gas + kept <= balance,
             "guests take {gas} of {balance}, and {kept} are kept"
         );
         let ((debt, since_us), now_us) =
@@ -513,8 +515,8 @@ impl Step<'_> {
         let postage = sent
             .filter(|sent| !sent.has_money() && !sent.is_reply())
             .map(|sent| sent.gas() + REPLY_GAS);
-        // Only a reply to a payment to a key costs further postage, and the simulator's programs
-        // ask for none.
+        // The simulator's programs declare no gas for replies, and ask for none to payments to
+        // keys. Either would cost further postage.
         let whole = own + postage.sum::<u64>();
         let noted = self.ran.map_or(whole, |ran| ran.notes.gas);
         hold!(PAYER, noted == whole, "a call that has cost {whole} gas is noted with {noted}");

@@ -174,7 +174,7 @@ impl Objects {
             }
             Some(message) => {
                 let (reply, rest) = others
-                    .split_last()
+                    .split_first()
                     .ok_or_else(|| (NAME, format!("{message:?} gets no reply")))?;
                 self.answer(at, Some(0), reply, is_ok)?;
                 (self.delivered, others) = (self.delivered + 1, rest);

@@ -54,7 +54,7 @@ pub struct OperationResult {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OperationQuery {
-    /// Id of the operation.
+    /// The id of the operation, or of the payment, message or reply that has caused it.
     pub id: Hex32,
     /// Address of the object. Without it, the node queries all shards.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -378,6 +378,16 @@ pub struct ObjectQuery {
     pub object: AddressText,
 }
 
+/// A standard interface for assets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AssetKind {
+    /// A fungible token.
+    Token,
+    /// A collection of inscriptions.
+    Inscriptions,
+}
+
 /// Reply of `smt_getObject`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ObjectInfo {
@@ -400,6 +410,9 @@ pub struct ObjectInfo {
     /// Whether the object's program can never be replaced. The owner of an object that is not
     /// sealed can take its money by upgrading it.
     pub sealed: bool,
+    /// The standard interface that the description has, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub asset: Option<AssetKind>,
     /// The hash of the object's program. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<Hex32>,

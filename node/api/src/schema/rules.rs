@@ -97,6 +97,13 @@ impl Check for schema::EpochsQuery {
     }
 }
 
+impl Check for schema::TraceQuery {
+    fn check(&self) -> Result<(), String> {
+        let has_one = self.id.is_some() != self.ordinal.is_some();
+        if has_one { Ok(()) } else { Err("give either `id` or `ordinal`".to_owned()) }
+    }
+}
+
 impl Check for schema::OutcomeQuery {
     fn check(&self) -> Result<(), String> {
         check_timeout(self.timeout_ms)

@@ -27,6 +27,8 @@ export interface Bench {
   isInNodesShard: boolean;
   /** The fields, methods and events that the object's program declares. */
   description: Description;
+  /** The standard interface that the description has, if any. */
+  asset?: "token" | "inscriptions";
   connection: Connection;
   /** The currently selected key. It signs calls, payments, and the logins for getters. */
   caller: Caller;

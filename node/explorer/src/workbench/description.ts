@@ -39,6 +39,8 @@ export interface Method {
   kind: "getter" | "mutator" | "receiver" | "reply" | "init";
   /** Whether a call may carry money. */
   payable?: boolean;
+  /** Whether the object never pays the gas for a call. */
+  caller_pays?: boolean;
   text: string;
   arguments: Named[];
   returns: Type;

@@ -7,7 +7,13 @@
 //
 // `useBench` supplies the object, the network, and the caller: the key that the user has selected.
 import { useState } from "preact/hooks";
-import { type Payment, type Plain, type SmtError } from "../../../../sdk/typescript/src/index.js";
+import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
+import {
+  addressBytes,
+  type Payment,
+  type Plain,
+  type SmtError,
+} from "../../../../sdk/typescript/src/index.js";
 import {
   CALL_GAS,
   callsFor,
@@ -50,7 +56,7 @@ import {
   useBench,
   useLive,
 } from "./bench.js";
-import { methodName } from "./description.js";
+import { isCallable, methodName } from "./description.js";
 import { Form } from "./form.js";
 import { NEWEST } from "./history.js";
 import { pay, PaymentFailure } from "./pay.js";
@@ -65,6 +71,15 @@ const NEW_SAMPLES_MAX = 10;
  * nobody, so its page shows the caller's own gas.
  */
 const gasHolder = (bench: Bench) => (isRegistry(bench) ? bench.caller.address : bench.address);
+
+/** Returns the mutators that users can call, split by whether their callers pay for them. */
+function mutatorsByPayer({ description }: Bench) {
+  const all = description.methods.filter((one) => one.kind === "mutator" && isCallable(one));
+  return {
+    caller: all.filter((one) => one.caller_pays),
+    object: all.filter((one) => !one.caller_pays && !one.payable),
+  };
+}
 
 /** Fetches the gas balance and rates of `gasHolder`. Returns `undefined` if none are available. */
 async function fetchFunds(bench: Bench) {
@@ -176,23 +191,28 @@ export function GasLeft({ of: { funds, samples } }: { of: Gas }) {
   );
 }
 
-/** Scrolls to the form for buying gas, and focuses its input for the amount. */
-function showPurchase() {
-  document.getElementById("gas")?.scrollIntoView();
-  document.getElementById("input-buy-gas--pay")?.focus();
-}
+/** Returns the name of the form that buys gas for `gasHolder`, or for the caller. */
+const purchaseForm = (isOwnGas?: boolean) => (isOwnGas ? "buy-own-gas" : "buy-gas");
 
 /** Renders a button that takes the user to the form for buying gas. */
-const BuyButton = () => (
-  <button type="button" class="small" onClick={showPurchase}>
-    Buy gas
-  </button>
-);
+function BuyButton({ isOwnGas }: { isOwnGas?: boolean }) {
+  const show = () => {
+    document.getElementById("gas")?.scrollIntoView();
+    document.getElementById(`input-${purchaseForm(isOwnGas)}--pay`)?.focus();
+  };
+  return (
+    <button type="button" class="small" onClick={show}>
+      Buy gas
+    </button>
+  );
+}
 
 /** Renders a warning if a lack of gas blocks all calls, guests' calls or scheduled calls. */
 export function GasNotice({ of: { funds } }: { of: Gas }) {
   const bench = useBench();
   if (!funds || isRegistry(bench)) return null;
+  const { caller, object } = mutatorsByPayer(bench);
+  if (caller.length > 0 && object.length === 0 && !funds.hasWaitingCalls) return null;
   const warnings = [
     funds.balance < CALL_GAS
       ? "The object has too little gas, so it pays for no calls."
@@ -217,7 +237,13 @@ export function GasNotice({ of: { funds } }: { of: Gas }) {
  * that a node makes for guests, the caller's rate is exhausted, or there is no gas. The error
  * message itself already explains who can remedy the problem.
  */
-export function GasAdvice({ of: { kind, details } }: { of: SmtError }) {
+export function GasAdvice({
+  of: { kind, details },
+  isOwnGas,
+}: {
+  of: SmtError;
+  isOwnGas?: boolean;
+}) {
   if (!useBench().network.prices) return null;
   return (
     <>
@@ -234,7 +260,7 @@ export function GasAdvice({ of: { kind, details } }: { of: SmtError }) {
       )}
       {kind === "no_gas" && (
         <div>
-          <BuyButton />
+          <BuyButton isOwnGas={isOwnGas} />
         </div>
       )}
     </>
@@ -242,14 +268,19 @@ export function GasAdvice({ of: { kind, details } }: { of: SmtError }) {
 }
 
 /**
- * Renders the form with which the caller buys gas for `gasHolder`. The page never pays real money,
- * so on a network whose money has value it shows the equivalent shell command instead.
+ * Renders the form with which the caller buys gas for `gasHolder`, or for itself. The page never
+ * pays real money, so on a network whose money has value it shows the equivalent shell command
+ * instead.
  *
  * `paid.replayed` means that the wallet completed an earlier, identical payment and did not sign a
  * new one.
  */
-function Purchase() {
+function Purchase({ isOwnGas }: { isOwnGas?: boolean }) {
   const bench = useBench();
+  const [name, holder] = [
+    purchaseForm(isOwnGas),
+    isOwnGas ? bench.caller.address : gasHolder(bench),
+  ];
   const [{ busy, paid, error }, setLast] = useState<{
     busy?: true;
     paid?: Payment;
@@ -257,10 +288,13 @@ function Purchase() {
   }>({});
   const { network, registry } = bench;
   if (hasValue(network)) {
+    const shard = shardWord(shardOf(addressBytes(bench.address), network.level), network.level);
     return (
       <>
         <small class="quiet">This page pays no real money. Buy gas with your wallet:</small>
-        <Command text={`smt-node object fund ${gasHolder(bench)} --gas MONEY`} />
+        <Command
+          text={`smt-node object fund ${isOwnGas ? `--shard ${shard}` : holder} --gas-money MONEY`}
+        />
       </>
     );
   }
@@ -268,7 +302,7 @@ function Purchase() {
     setLast({ busy: true });
     setLast(
       // Pay the registry, with a memo that tells it for whom to buy gas.
-      await pay(bench, amount, purchaseMemo(gasHolder(bench), "gas"), registry).then(
+      await pay(bench, amount, purchaseMemo(holder, "gas"), registry).then(
         (paid) => ({ paid }),
         (error) => ({ error: asError(error) }),
       ),
@@ -279,14 +313,14 @@ function Purchase() {
   return (
     <>
       <Form
-        name="buy-gas"
+        name={name}
         fields={[]}
         money="required"
-        action="Buy gas"
+        action={isOwnGas ? "Buy own gas" : "Buy gas"}
         busy={busy}
         submit={submit}
       >
-        <output id="answer-buy-gas" class="answer">
+        <output id={`answer-${name}`} class="answer">
           {busy && "Waiting for the registry …"}
           {error && <PaymentFailure of={error} />}
           {paid && (
@@ -346,7 +380,7 @@ function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: 
             </div>
           </>,
         ],
-        ["Kept for members", <GasWithPrice gas={kept} />],
+        ["Kept for members", kept > 0n && <GasWithPrice gas={kept} />],
         ["Each member", <Rate of={member} />],
         [
           "All guests together",
@@ -413,6 +447,7 @@ function Costs({ samples }: { samples: Sample[] }) {
 export function GasCards({ of: { funds, error, samples } }: { of: Gas }) {
   const bench = useBench();
   if (!bench.network.prices) return null;
+  const paidByCaller = mutatorsByPayer(bench).caller;
   const note = isRegistry(bench)
     ? "Each caller of the registry pays with its own gas in this shard."
     : "The object pays for the calls of its owner, its members and its guests.";
@@ -425,6 +460,15 @@ export function GasCards({ of: { funds, error, samples } }: { of: Gas }) {
           error && <Trouble of={error} what="Its gas" />
         )}
         <Purchase />
+        {paidByCaller.length > 0 && (
+          <>
+            <p>
+              Callers pay for <Foreign text={paidByCaller.map(({ name }) => name).join(", ")} />{" "}
+              with their own gas in this shard.
+            </p>
+            <Purchase isOwnGas />
+          </>
+        )}
       </Card>
       {mayInspect(bench) && <Costs samples={samples} />}
     </>

@@ -3,80 +3,17 @@
 // A getter is paginated if it accepts a range `{ after, until, limit }` and returns
 // `{ items, next }`. The user does not enter that range: "Previous" and "Next" buttons control it.
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { encode, type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
-import { readOutcome } from "../../../../sdk/typescript/src/operation.js";
 import { foreign, Pager, useCursors } from "../ui.js";
+import { useAnswer } from "./answer.js";
+import { isTokenAmount, Tokens } from "./asset.js";
 import { useBench } from "./bench.js";
 import { fieldsOf, isPage, isPageRange, type Method } from "./description.js";
 import { Failure } from "./failure.js";
 import { Form } from "./form.js";
 import { partOf, typed } from "./notation.js";
 import { Answer, ANSWER_ROWS } from "./value.js";
-
-/** The minimum time between redraws. Some answers, as in games, change too fast to be read. */
-const REDRAW_MS = 250;
-
-/** Returns whether the browser tab is visible, and re-renders the component when that changes. */
-function useIsVisible(): boolean {
-  const [isVisible, setVisible] = useState(!document.hidden);
-  useEffect(() => {
-    const update = () => setVisible(!document.hidden);
-    document.addEventListener("visibilitychange", update);
-    return () => document.removeEventListener("visibilitychange", update);
-  }, []);
-  return isVisible;
-}
-
-/**
- * Subscribes to a getter with the arguments `values`, as the caller that the user has selected.
- * Returns the newest answer in CBOR, an error, or `undefined` until either arrives.
- *
- * The subscription is cancelled while the tab is hidden. All getters share one WebSocket.
- */
-function useAnswer(method: number, values: Plain[]): Uint8Array | SmtError | undefined {
-  const { connection, address, caller } = useBench();
-  const request = {
-    topic: "answer",
-    address,
-    method,
-    arguments: bytesToHex(encode(values)),
-    patches: true,
-  };
-  // Each outcome is stored with this key, so that it is never shown for other arguments or callers.
-  const requestKey = JSON.stringify([request, caller.address]);
-  const [known, setKnown] = useState<{ requestKey: string; outcome: Uint8Array | SmtError }>();
-  const isVisible = useIsVisible();
-  useEffect(() => {
-    if (!isVisible) return;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    let drawnAt = -Infinity;
-    const showThrottled = (outcome: Uint8Array | SmtError) => {
-      clearTimeout(timer);
-      timer = setTimeout(
-        () => {
-          drawnAt = performance.now();
-          setKnown({ requestKey, outcome });
-        },
-        Math.max(0, drawnAt + REDRAW_MS - performance.now()),
-      );
-    };
-    const onEvent = (event: unknown) => {
-      const outcome = readOutcome(event);
-      showThrottled("error" in outcome ? outcome.error : outcome.answer);
-    };
-    // The second callback receives events, and the third errors. The connection applies the node's
-    // patches, so each event has a whole answer.
-    const stop = connection.subscribe(() => request, onEvent, showThrottled, {
-      signer: caller.signer,
-    });
-    return () => {
-      stop();
-      clearTimeout(timer);
-    };
-  }, [connection, requestKey, isVisible]);
-  return known?.requestKey === requestKey ? known.outcome : undefined;
-}
 
 /** Returns the index of a paginated getter's range argument, or -1 for any other getter. */
 const rangeArgumentIndex = (method: Method) =>
@@ -90,7 +27,7 @@ function LiveAnswer({ id, method, values }: { id: string; method: Method; values
   // `useCursors` tracks the current page, and returns to the first when the arguments change.
   // `back` and `towards(cursor)` are the pager's handlers, or `undefined` if there is no such page.
   const { cursor = null, back, towards } = useCursors<Plain>(bytesToHex(encode(values)));
-  const index = rangeArgumentIndex(method);
+  const [index, bench] = [rangeArgumentIndex(method), useBench()];
   const outcome = useAnswer(
     method.id,
     index < 0
@@ -108,6 +45,8 @@ function LiveAnswer({ id, method, values }: { id: string; method: Method; values
     <output id={id} class="answer" aria-live="off">
       {outcome instanceof SmtError ? (
         <Failure of={outcome} />
+      ) : answer?.type && isTokenAmount(bench, method) ? (
+        <Tokens of={answer.plain} />
       ) : items ? (
         <Answer label={foreign(method.name)} of={items} />
       ) : (

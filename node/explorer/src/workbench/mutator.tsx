@@ -18,6 +18,7 @@ import { Form } from "./form.js";
 import { GasAdvice, GasWithPrice } from "./gas.js";
 import { typed } from "./notation.js";
 import { pay, PaymentFailure } from "./pay.js";
+import { TraceView, useTrace } from "./trace.js";
 import { Answer } from "./value.js";
 
 /** The result of a call or of its preview. */
@@ -60,6 +61,13 @@ function Cost({ ordinal, ms }: { ordinal: string; ms: number }) {
 export function Mutator({ method, isProven }: { method: Method; isProven: boolean }) {
   const bench = useBench();
   const [last, setLast] = useState<Outcome & { busy?: true; ms?: number; hasMoney?: boolean }>({});
+  const payer = method.caller_pays ? "caller" : undefined;
+  const cause = last.paid
+    ? { id: last.paid.id }
+    : last.ordinal
+      ? { ordinal: last.ordinal }
+      : undefined;
+  const trace = useTrace(last.answer && cause).reply;
   /** Signs and sends the call. A call with money travels in the memo of a payment to the object. */
   const send = async (values: Plain[], amount: bigint): Promise<Outcome> => {
     const { caller, address } = bench;
@@ -78,7 +86,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
       const paid = await pay(bench, amount, callMemo(method.id, call.arguments));
       return { answer: paid.answer, paid };
     }
-    const { answer, ordinal } = await makeCall(bench, call);
+    const { answer, ordinal } = await makeCall(bench, { ...call, payer });
     return { answer, ordinal: String(ordinal) };
   };
   /** Sends the call, records its outcome and latency, and makes the rest of the page refresh. */
@@ -139,12 +147,13 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
           ) : (
             <>
               <Failure of={last.error} />
-              <GasAdvice of={last.error} />
+              <GasAdvice of={last.error} isOwnGas={method.caller_pays} />
             </>
           ))}
-        {last.answer && (
+        {last.answer && !(trace?.refusal && method.returns === "unit") && (
           <Answer label={foreign(method.name)} of={typed(method.returns, last.answer)} />
         )}
+        <TraceView of={trace} />
       </output>
       {last.estimate !== undefined && (
         <small class="cost quiet">

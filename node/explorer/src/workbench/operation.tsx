@@ -26,6 +26,7 @@ import { methodOf, structOf } from "./description.js";
 import { Failure } from "./failure.js";
 import { GasWithPrice } from "./gas.js";
 import { typed } from "./notation.js";
+import { TraceView, useTrace } from "./trace.js";
 import { Answer } from "./value.js";
 
 /** The label for the caller's address, by what caused the operation. */
@@ -74,6 +75,7 @@ const sentLine = ({ to, amount, method, reply }: Sent) => (
 function Details({ of }: { of: Operation }) {
   const bench = useBench();
   const replay = useReplay(String(of.ordinal));
+  const trace = useTrace(of.sent.length > 0 ? { ordinal: String(of.ordinal) } : undefined);
   const [method, answer] = [methodOf(bench.description, of.method), answerOf(bench, of)];
   // `Facts` leaves out the rows whose value is `false` or `undefined`. `typed` decodes CBOR with
   // the declared type, and `of.payer` is set only if the caller's own gas has paid.
@@ -113,6 +115,11 @@ function Details({ of }: { of: Operation }) {
           ]}
         />
       </Card>
+      {of.sent.some(({ reply }) => !reply) && (
+        <Card id="trace" title="What it has caused" actions={<Reported />}>
+          <TraceView of={trace.reply} error={trace.error} />
+        </Card>
+      )}
       <Changes of={replay} />
     </>
   );

@@ -19,7 +19,8 @@ import {
 } from "../ui.js";
 import { Claim, isFalse, Unverified, type Verified } from "../verify.js";
 import { type Program } from "../verify/program.js";
-import { useBench, useLive } from "./bench.js";
+import { AssetTile } from "./asset.js";
+import { type Bench, useBench, useLive } from "./bench.js";
 import { methodName } from "./description.js";
 import { Failure } from "./failure.js";
 import { type Gas, GasLeft, GasNotice } from "./gas.js";
@@ -29,6 +30,7 @@ import { type FailedReply } from "./replies.js";
 export interface ObjectInfo {
   /** The fields, methods and events that the program declares, as JSON text. */
   description: string;
+  asset?: Bench["asset"];
   balance: string;
   /** The number of scheduled calls. */
   scheduled: number;
@@ -172,6 +174,7 @@ export function Summary({
       {info.schedule_error && <ScheduleError of={info.schedule_error} />}
       <GasNotice of={gas} />
       <Stats>
+        {info.asset && <AssetTile />}
         <Stat
           id="object-balance"
           label={

@@ -128,6 +128,7 @@ function ObjectLoader({ address, operation, node, network }: Props & { network: 
     return {
       ...objectLocation,
       description,
+      asset: info.asset,
       connection,
       changes,
       mayTopUp,

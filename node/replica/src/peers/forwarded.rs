@@ -39,6 +39,8 @@ pub const PROVEN: &str = "proven";
 pub const RECEIPTS: &str = "receipts";
 /// Signs what became of the call in a [`FindingQuery`], and returns a [`FindingReply`].
 pub const FINDING: &str = "finding";
+/// Returns what became of the payments, messages and replies with the given ids, for a trace.
+pub const STEPS: &str = "steps";
 /// Runs a getter like `smt_readObject`, but also returns what the getter has read ([`Evaluation`]).
 pub const EVALUATE: &str = "evaluate";
 /// Runs several [`Getters`] on one state, and returns their [`Evaluations`].
@@ -56,8 +58,18 @@ pub const TIMED: &str = "timed";
 pub const TIME_TO_FINAL: &str = "time_to_final";
 
 /// The internal calls that followers may make.
-pub const FOR_FOLLOWERS: [&str; 9] =
-    [ACTIVITY, CHANGES, CREDITED, EVALUATE, EVALUATE_ALL, OPERATE, PROVEN, SUBMIT, WAIT_CREDITED];
+pub const FOR_FOLLOWERS: [&str; 10] = [
+    ACTIVITY,
+    CHANGES,
+    CREDITED,
+    EVALUATE,
+    EVALUATE_ALL,
+    OPERATE,
+    PROVEN,
+    STEPS,
+    SUBMIT,
+    WAIT_CREDITED,
+];
 
 /// Maximum number of calls in a request.
 pub const CALLS_MAX: usize = 512;

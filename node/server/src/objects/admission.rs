@@ -240,7 +240,7 @@ impl Admission {
         if !guests.usage.admits(sponsor, parties, headroom, now) {
             let text = "your network address has used its share of the rate at which the object \
                         pays for guests. Repeat the call later or pay with your own gas. The \
-                        owner can raise the rate with `smt-node object sponsor`";
+                        owner can raise the rate with `smt-node object rates`";
             // With 0, the client is told the minimum wait.
             return Err(retry_later(text, 0).into());
         }

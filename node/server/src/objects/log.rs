@@ -191,7 +191,7 @@ impl Log {
         let (id, mut outcome) = stored::outcome_at(&reader, ordinal, item)?;
         // The *notes* are a call's outputs besides its answer. `log` has its debug lines, `calls`
         // its nested calls, and `due` the method and arguments of a queued call.
-        let Notes { mut events, mut log, mut sent, calls, due, mut gas } =
+        let Notes { mut events, mut log, mut sent, calls, due, mut gas, awaited: _ } =
             stored::notes(&reader, &id);
         let (mut lane, mut credit, mut payer) = (None, None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {

@@ -155,6 +155,17 @@ fn retain<T>(list: &mut Option<Vec<T>>, is_kept: impl Fn(&T) -> bool) {
     list.take_if(|items| items.is_empty());
 }
 
+impl Redact for schema::Trace {
+    /// Leaves only the progress and the kind of a refusal, because the steps show whom the objects
+    /// of other owners talk to.
+    fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
+        let Self { progress: _, refusal, steps } = self;
+        steps.clear();
+        refusal.iter_mut().for_each(|refusal| refusal.text = String::new().into());
+        Ok(())
+    }
+}
+
 impl Redact for schema::Operations {
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
         self.operations.iter_mut().try_for_each(|operation| operation.redact(node))
@@ -239,6 +250,7 @@ impl Redact for schema::ObjectInfo {
             balance: _,
             scheduled: _,
             sealed: _,
+            asset: _,
             program: _,
             owner: _,
             upgrade: _,

@@ -30,9 +30,9 @@ def as_developer(net, shard, command, role="developer"):
 def publish(net, shard, module):
     """Returns the address of a new object, which pays for its callers."""
     address = as_developer(
-        net, shard, f"publish {shlex.quote(str(module))} --units 256 --gas {plan.GAS_AMOUNT}"
+        net, shard, f"publish {shlex.quote(str(module))} --units 256 --gas-money {plan.GAS_AMOUNT}"
     )["object"]
-    as_developer(net, shard, f"sponsor {address} --member {plan.GAS_RATE} --guests {plan.GAS_RATE}")
+    as_developer(net, shard, f"rates {address} --member {plan.GAS_RATE} --guests {plan.GAS_RATE}")
     return address
 
 
@@ -72,7 +72,7 @@ class Chat(Application):
     def __init__(self, net, shard):
         super().__init__("chat", net, shard)
         self._posted = []
-        as_developer(net, shard, f"sponsor {self.address} --guests {plan.GUESTS_RATE}")
+        as_developer(net, shard, f"rates {self.address} --guests {plan.GUESTS_RATE}")
         for key in self.keys:
             as_developer(net, shard, f"call {self.address} sponsor {key.address(plan.PREFIX)}")
 
@@ -231,7 +231,7 @@ class History(Actor):
         # and never reach the log.
         # The key's storage is the weight of its calls while the attackers keep the shard busy.
         # It is not the developer's key, from which the shard expects calls as costly as publishing.
-        as_developer(net, shard, f"fund --units 256 --gas {plan.GAS_AMOUNT}", "caller")
+        as_developer(net, shard, f"fund --units 256 --gas-money {plan.GAS_AMOUNT}", "caller")
         self._payer = Key((net.users.home / f"caller-{shard}.key").read_text())
 
     def call(self, node, method, params):

@@ -2,7 +2,6 @@
 
 use smt_object::*;
 
-const TICK: u32 = 12;
 const TICK_MS: u64 = 50;
 /// The world is a square of 5 × 5 cells.
 const CELL: f32 = 600.0;
@@ -117,7 +116,7 @@ impl Arena {
         frame.blobs.push(blob);
         self.rank(&frame.blobs);
         self.frame.set(&frame);
-        self.ticker.get_or_insert_with(|| schedule_every(TICK_MS, TICK, ()));
+        self.ticker.get_or_insert_with(|| schedule_every(TICK_MS, Self::TICK, ()));
         Ok(blob)
     }
 

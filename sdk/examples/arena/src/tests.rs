@@ -111,7 +111,7 @@ fn the_tick_of_a_full_arena_fits_its_fuel() {
         .map(|at| ((f32::from(at % 8) * 370.0 + 99.0, f32::from(at / 8) * 370.0 + 99.0), 40));
     let mut arena = arena(&grid.collect::<Vec<_>>());
     let mut frame = run(&mut arena, 39);
-    let (answer, fuel) = arena.dry_run::<()>(arena.address(), TICK, ());
+    let (answer, fuel) = arena.dry_run(arena.address(), Arena::TICK, ());
     assert!(answer.is_ok() && fuel < 2_500_000, "{answer:?}, {fuel} fuel");
 
     // The worst case: all are giants, and all split in a tick that also ranks them.
@@ -119,5 +119,5 @@ fn the_tick_of_a_full_arena_fits_its_fuel() {
     arena.by(ANN, |arena| arena.frame.set(&Frame { tick: 0, ..frame }));
     (1..=64)
         .for_each(|number| arena.by(user(number), |arena| arena.steer((0.0, 0.0), true)).unwrap());
-    assert_eq!(arena.dry_run::<()>(arena.address(), TICK, ()).0, Ok(()));
+    assert_eq!(arena.dry_run(arena.address(), Arena::TICK, ()).0, Ok(()));
 }

@@ -11,8 +11,6 @@ use smt_object::*;
 const TABLES_MAX: u32 = 100;
 /// A table closes by itself after an hour.
 const TABLE_MS: u64 = 3_600_000;
-const REPORT: u32 = 11;
-const CLOSE: u32 = 32;
 
 #[shared_object]
 pub struct Cards {
@@ -103,7 +101,7 @@ impl Cards {
         let mut game = Game::new(seats)?;
         game.sit(host, name)?;
         self.role = Role::Table { lobby: caller(), game };
-        schedule(now() + TABLE_MS, CLOSE, ());
+        schedule(now() + TABLE_MS, Self::CLOSE, ());
         Ok(())
     }
 
@@ -124,7 +122,7 @@ impl Cards {
     pub fn sit(&mut self, name: String) -> Result<()> {
         let (lobby, game) = self.table()?;
         game.sit(caller(), name)?;
-        call(lobby, REPORT, (Some(game.free_seats()),))
+        call(lobby, Self::REPORT, (Some(game.free_seats()),))
     }
 
     #[mutator(31)]
@@ -143,7 +141,7 @@ impl Cards {
             "only the host closes a table"
         );
         destroy();
-        call(lobby, REPORT, (None::<u8>,))
+        call(lobby, Self::REPORT, (None,))
     }
 
     fn game(&self) -> Result<&Game> {

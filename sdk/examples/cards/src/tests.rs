@@ -97,6 +97,6 @@ fn the_lobby_lists_one_valid_table_for_each_host() {
 #[ignore = "needs smt-node"]
 fn the_real_module_opens_a_table() {
     let (table, _fuel) =
-        Local::<Cards>::new(user(9)).dry_run::<Address>(ANN, 10, ("Ann".to_owned(), 2u8));
+        Local::<Cards>::new(user(9)).dry_run(ANN, Cards::OPEN_TABLE, ("Ann".to_owned(), 2));
     assert!(table.unwrap().is_object());
 }

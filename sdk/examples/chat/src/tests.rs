@@ -125,7 +125,7 @@ fn a_page_of_the_longest_messages_fits_its_fuel() {
         chat.by(BOB, |chat| chat.post("general".into(), "aaü".repeat(TEXT_BYTES_MAX / 4))).unwrap();
     }
     let (page, _fuel) =
-        chat.dry_run::<Page<Message>>(BOB, 3, ("general".to_owned(), PageRange::first(100)));
+        chat.dry_run(BOB, Chat::MESSAGES, ("general".to_owned(), PageRange::first(100)));
     assert_eq!(page.unwrap().items.len(), 100);
 }
 

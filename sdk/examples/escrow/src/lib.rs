@@ -1,15 +1,15 @@
 use smt_object::*;
 
+/// The storage that stays free for ten payments to objects, so that strangers who fill the rest
+/// with deals cannot lock the money in.
+const ROOM_BYTES: u64 = 36 << 10;
+
 /// Holds a buyer's money until the buyer releases it to the seller. After the deadline it goes back
 /// by itself. The network's fee comes out of the price, so that no deal spends the money of
 /// another. Trust only a sealed one: otherwise its owner can replace this program.
 #[shared_object]
 pub struct Escrow {
     deals: List<Deal>,
-    /// Padding that keeps room for ten payments to objects. Such a payment removes it, and every
-    /// call that stores more has to put it back. So strangers who fill the storage with deals
-    /// cannot lock the money in.
-    spare: List<Bytes>,
 }
 
 #[derive(Data)]
@@ -42,11 +42,11 @@ impl Escrow {
 
     /// The buyer opens a deal. Returns its number: pay the price to this object with the number as
     /// the memo.
-    #[mutator(2)]
+    #[mutator(2, caller_pays)]
     pub fn open(&mut self, seller: Address, price: u64, seconds: u32) -> Result<u32> {
         ensure!(seconds <= 30 * 86_400, "too_long", "a deal lasts 30 days at most");
         let deadline = now() + u64::from(seconds) * 1000;
-        self.keep_spare();
+        keep_room()?;
         Ok(self.deals.push(&Deal {
             buyer: caller(),
             seller,
@@ -72,14 +72,14 @@ impl Escrow {
         );
         ensure!(caller() == deal.buyer, "not_buyer", "only the buyer pays");
         ensure!(payment.amount == deal.price, "wrong_amount", "the price is {}", deal.price);
-        self.keep_spare();
-        let refund = schedule(deal.deadline, 5, (number,));
+        keep_room()?;
+        let refund = schedule(deal.deadline, Self::REFUND, (number,));
         self.deals.set(number, &Deal { stage: Stage::Paid, refund, ..deal });
         Ok(())
     }
 
     /// The buyer has the goods: the seller gets the money.
-    #[mutator(4)]
+    #[mutator(4, caller_pays)]
     pub fn release(&mut self, number: u32) -> Result<()> {
         let deal = self.deal(number)?;
         ensure!(caller() == deal.buyer, "not_buyer", "only the buyer releases the money");
@@ -87,7 +87,7 @@ impl Escrow {
     }
 
     /// The buyer gets the money back. Before the deadline, only the seller may call this.
-    #[mutator(5)]
+    #[mutator(5, caller_pays)]
     pub fn refund(&mut self, number: u32) -> Result<()> {
         let deal = self.deal(number)?;
         ensure!(
@@ -104,8 +104,7 @@ impl Escrow {
         let sent = pay(payee, deal.price.saturating_sub(fee()), &number.to_string());
         // A key cannot refuse money, so only a payment to an object needs a reply, and room for it.
         if payee.is_object() {
-            self.spare.pop();
-            sent.then(6, (number,));
+            sent.then(Self::CLOSED, (number,));
         }
         self.deals.set(number, &Deal { stage, ..deal });
         Ok(())
@@ -118,19 +117,18 @@ impl Escrow {
     fn closed(&mut self, reply: Result<()>, number: u32) {
         if let (Err(_), Some(deal)) = (reply, self.deals.get(number)) {
             let refund = if deal.stage == Stage::Released {
-                schedule(deal.deadline, 5, (number,))
+                schedule(deal.deadline, Self::REFUND, (number,))
             } else {
                 0
             };
             self.deals.set(number, &Deal { stage: Stage::Paid, refund, price: amount(), ..deal });
         }
     }
+}
 
-    fn keep_spare(&mut self) {
-        if self.spare.is_empty() {
-            self.spare.push(&vec![0; 24 << 10]);
-        }
-    }
+fn keep_room() -> Result<()> {
+    ensure!(storage_left() >= ROOM_BYTES, "state_full", "the escrow needs more storage");
+    Ok(())
 }
 
 #[cfg(test)]

@@ -1,4 +1,8 @@
+use smt_object::assets::Token;
 use smt_object::*;
+
+/// The storage that stays free for ten payouts, so that strangers cannot lock the tokens in.
+const ROOM_BYTES: u64 = 36 << 10;
 
 /// Swaps two tokens of any shards at a price that keeps the product of its reserves, less a fee of
 /// 0.3% for its owner.
@@ -8,9 +12,6 @@ pub struct Exchange {
     reserves: [u64; 2],
     /// Payouts that a token has refused, by trader and token.
     owed: Map<(Address, Address), u64>,
-    /// Padding that keeps room for ten payouts. Claiming and closing remove it, and a swap has to
-    /// put it back.
-    spare: List<Bytes>,
 }
 
 #[shared_object]
@@ -53,10 +54,11 @@ impl Exchange {
 
     /// A token calls this for `transfer_and_call`. The memo is the least amount that the trader
     /// accepts, or `reserve` for the owner's deposit.
-    #[mutator(1000)]
+    #[token_receiver]
     pub fn receive(&mut self, from: Address, amount: u64, memo: String) -> Result<()> {
         // Anybody can call this method and claim anything, so only our two tokens count.
         let side = self.side(caller())?;
+        ensure!(storage_left() >= ROOM_BYTES, "state_full", "the exchange needs more storage");
         if memo == "reserve" {
             ensure!(
                 from == owner() && self.reserves[side] == 0,
@@ -73,28 +75,23 @@ impl Exchange {
             self.pay_out(self.tokens[1 - side], from, from, bought);
         }
         self.reserves[side] += amount;
-        if self.spare.is_empty() {
-            self.spare.push(&vec![0; 24 << 10]);
-        }
         Ok(())
     }
 
     /// Sends what the caller is owed to any account.
-    #[mutator(4)]
+    #[mutator(4, caller_pays)]
     pub fn claim(&mut self, token: Address, to: Address) -> Result<()> {
         let amount = self.owed(caller(), token);
         ensure!(amount > 0, "nothing_owed", "the exchange owes you none of this token");
         self.owed.remove(&(caller(), token));
-        self.spare.pop();
         self.pay_out(token, caller(), to, amount);
         Ok(())
     }
 
     /// The owner takes both reserves back.
-    #[mutator(5)]
+    #[mutator(5, caller_pays)]
     pub fn close(&mut self) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the owner closes the exchange");
-        self.spare.pop();
         for (token, amount) in self.reserves().into_iter().filter(|(_, amount)| *amount > 0) {
             self.pay_out(token, caller(), caller(), amount);
         }
@@ -102,9 +99,8 @@ impl Exchange {
         Ok(())
     }
 
-    /// The gas suffices even if the token has to put its padding back.
     fn pay_out(&mut self, token: Address, trader: Address, to: Address, amount: u64) {
-        send(token, 3, (to, amount)).gas(2_000_000).then(6, (trader, amount));
+        send(token, Token::TRANSFER, (to, amount)).then(Self::PAID_OUT, (trader, amount));
     }
 
     /// It cannot fail, because a debt takes less room than the message has just freed.

@@ -18,12 +18,12 @@ const fn object_at(number: u8) -> Address {
 
 /// Stands in for a token, and records what the exchange pays out.
 #[shared_object]
-pub struct Token {
+pub struct Coin {
     payouts: Vec<(Address, u64)>,
 }
 
 #[shared_object]
-impl Token {
+impl Coin {
     #[mutator(3)]
     pub fn transfer(&mut self, to: Address, amount: u64) {
         self.payouts.push((to, amount));
@@ -47,7 +47,7 @@ fn with_reserves(gold: u64, silver: u64) -> Local<Exchange> {
     for (token, amount) in [(GOLD, gold), (SILVER, silver)] {
         // With only one reserve, a single token would buy all of it.
         assert_eq!(receive(&mut exchange, SILVER, ANN, 1_000, "1").unwrap_err(), "no_reserves");
-        exchange.put(token, Local::<Token>::new(OWNER));
+        exchange.put(token, Local::<Coin>::new(OWNER));
         receive(&mut exchange, token, OWNER, amount, "reserve").unwrap();
     }
     exchange
@@ -56,7 +56,7 @@ fn with_reserves(gold: u64, silver: u64) -> Local<Exchange> {
 /// Delivers all messages, and returns what this token has paid out so far.
 fn payouts(exchange: &mut Local<Exchange>, token: Address) -> Vec<(Address, u64)> {
     assert_eq!(exchange.deliver(), []);
-    exchange.at::<Token, _>(token, |token| token.get(|token| token.payouts.clone()))
+    exchange.at::<Coin, _>(token, |token| token.get(|token| token.payouts.clone()))
 }
 
 #[test]

@@ -1,18 +1,21 @@
+use smt_object::assets::{Metadata, RECEIVER_GAS, RETURNED_GAS, Receiver};
 use smt_object::*;
 
+/// The storage that stays free for ten messages, so that strangers who fill the rest cannot lock
+/// inscriptions or money in.
+const ROOM_BYTES: u64 = 36 << 10;
+
 /// Content that never changes, numbered by the ordinal of the call that has inscribed it. Its
-/// holder can give it away or sell it. Trust only a sealed one: otherwise its owner can replace
-/// this program.
+/// holder can give it away or sell it. Callers pay for their calls, so it works without gas of its
+/// own. Trust only a sealed one: otherwise its owner can replace this program.
 #[shared_object]
 pub struct Inscriptions {
+    metadata: Value<Metadata>,
     inscriptions: Table<Inscription>,
     /// Content is kept apart, so that a sale does not write it again.
     contents: Map<u64, Bytes>,
     /// Money that a seller has refused, which only an object can do.
     owed: Map<Address, u64>,
-    /// Padding that keeps room for ten payments to objects. `collect` removes it, and every call
-    /// that stores more has to put it back.
-    spare: List<Bytes>,
     /// An inscription is new, has a new holder or has a new price.
     changed: Event<Inscription>,
 }
@@ -30,29 +33,93 @@ pub struct Inscription {
 
 #[shared_object]
 impl Inscriptions {
+    /// By default the symbol is the name.
+    #[init]
+    fn init(&mut self, name: Option<String>, symbol: Option<String>) {
+        let name = name.unwrap_or_else(|| "Inscriptions".to_owned());
+        let symbol = symbol.unwrap_or_else(|| name.clone());
+        self.metadata.set(&Metadata { name, symbol, decimals: 0 });
+    }
+
     #[getter(1)]
-    pub fn inscription(&self, number: u64) -> Result<Inscription> {
-        self.inscriptions.get(number).ok_or_else(|| not_found(number))
+    pub fn metadata(&self) -> Metadata {
+        self.metadata.get().unwrap_or_default()
+    }
+
+    #[getter(2)]
+    pub fn holder(&self, number: u64) -> Result<Address> {
+        Ok(self.inscription(number)?.holder)
+    }
+
+    /// Gives an inscription away without telling the receiver. For an object, use
+    /// `transfer_and_call`.
+    #[mutator(3, caller_pays)]
+    pub fn transfer(&mut self, to: Address, number: u64) -> Result<()> {
+        let inscription = self.callers(number)?;
+        self.store(Inscription { holder: to, price: None, ..inscription });
+        Ok(())
+    }
+
+    /// Offers an inscription to an object in any shard. It comes back unless the object accepts it.
+    /// `gas` is what the object may use for that, by default 5,000,000.
+    #[mutator(4, caller_pays)]
+    pub fn transfer_and_call(
+        &mut self,
+        to: Address,
+        number: u64,
+        memo: String,
+        gas: Option<u64>,
+    ) -> Result<()> {
+        // Until the reply, the collection itself holds the inscription, so nobody can move it.
+        self.transfer(object(), number)?;
+        send(to, Receiver::INSCRIPTION, (caller(), number, memo))
+            .gas(gas.unwrap_or(RECEIVER_GAS))
+            .reply_gas(if caller().is_object() { 2 * RETURNED_GAS } else { 0 })
+            .then(Self::SETTLED, (caller(), to, number));
+        Ok(())
+    }
+
+    /// It cannot fail, because inscriptions are never deleted.
+    #[reply(17)]
+    fn settled(
+        &mut self,
+        reply: Result<()>,
+        from: Address,
+        to: Address,
+        number: u64,
+    ) -> Result<()> {
+        let holder = if reply.is_ok() { to } else { from };
+        self.store(Inscription { holder, ..self.inscription(number)? });
+        if reply.is_err() && from.is_object() {
+            send(from, Receiver::RETURNED, (to, number)).gas(RETURNED_GAS);
+        }
+        Ok(())
     }
 
     /// The explorer shows a PNG, JPEG or WebP as a picture.
-    #[getter(2)]
+    #[getter(5)]
     pub fn content(&self, number: u64) -> Result<Bytes> {
         self.contents.get(&number).ok_or_else(|| not_found(number))
     }
 
-    #[getter(3)]
-    pub fn held_by(&self, holder: Address, range: PageRange) -> Page<Inscription> {
-        self.inscriptions.by_holder().prefix(holder).page(range)
+    /// The numbers of an account's inscriptions.
+    #[getter(6)]
+    pub fn held_by(&self, holder: Address, range: PageRange) -> Page<u64> {
+        self.inscriptions.by_holder().prefix(holder).page(range).map(|held| held.number)
     }
 
-    #[getter(4)]
+    #[getter(10)]
+    pub fn inscription(&self, number: u64) -> Result<Inscription> {
+        self.inscriptions.get(number).ok_or_else(|| not_found(number))
+    }
+
+    #[getter(11)]
     pub fn owed(&self, seller: Address) -> u64 {
         self.owed.get(&seller).unwrap_or(0)
     }
 
     /// Returns the new inscription's number. The caller holds it.
-    #[mutator(5)]
+    #[mutator(12, caller_pays)]
     pub fn inscribe(&mut self, content: Bytes) -> Result<u64> {
         let number = ordinal();
         ensure!(
@@ -66,15 +133,14 @@ impl Inscriptions {
             "taken",
             "one operation makes only one inscription"
         );
-        self.keep_spare();
         self.contents.insert(&number, &content);
         self.store(Inscription { number, author: caller(), holder: caller(), price: None });
-        Ok(number)
+        keep_room().map(|()| number)
     }
 
     /// Offers an inscription for sale, or without `proceeds` ends the offer. The holder will get
     /// exactly `proceeds`.
-    #[mutator(6)]
+    #[mutator(13, caller_pays)]
     pub fn offer(&mut self, number: u64, proceeds: Option<u64>) -> Result<()> {
         let inscription = self.callers(number)?;
         if let Some(proceeds) = proceeds {
@@ -83,14 +149,14 @@ impl Inscriptions {
                 "bad_price",
                 "nobody can pay {proceeds} and the fee"
             );
-            self.keep_spare();
+            keep_room()?;
         }
         self.store(Inscription { price: proceeds.map(|proceeds| proceeds + fee()), ..inscription });
         Ok(())
     }
 
     /// Pay the price with this call. If somebody else was faster, the money comes back.
-    #[mutator(7, payable)]
+    #[mutator(14, payable, caller_pays)]
     pub fn buy(&mut self, number: u64) -> Result<()> {
         let inscription = self.inscription(number)?;
         let price = inscription
@@ -99,27 +165,19 @@ impl Inscriptions {
         ensure!(amount() == price, "wrong_price", "the price is {price}");
         let seller = inscription.holder;
         if seller.is_object() {
-            self.keep_spare();
+            keep_room()?;
         }
         self.pay_out(seller, seller, price, &format!("inscription {number}"));
         self.store(Inscription { holder: caller(), price: None, ..inscription });
         Ok(())
     }
 
-    #[mutator(8)]
-    pub fn give(&mut self, number: u64, to: Address) -> Result<()> {
-        let inscription = self.callers(number)?;
-        self.store(Inscription { holder: to, price: None, ..inscription });
-        Ok(())
-    }
-
     /// Pays what the caller is owed to any account, less the network's fee.
-    #[mutator(9)]
+    #[mutator(15, caller_pays)]
     pub fn collect(&mut self, to: Address) -> Result<()> {
         let owed = self.owed(caller());
         ensure!(owed > fee(), "nothing_owed", "you are owed {owed}, which does not exceed the fee");
         self.owed.remove(&caller());
-        self.spare.pop();
         self.pay_out(caller(), to, owed, "inscriptions");
         Ok(())
     }
@@ -129,13 +187,13 @@ impl Inscriptions {
         let sent = pay(to, total - fee(), memo);
         // A key cannot refuse money.
         if to.is_object() {
-            sent.then(10, (seller,));
+            sent.then(Self::PAID_OUT, (seller,));
         }
     }
 
     /// The sale stands even if the money comes back. This cannot fail, because a debt takes less
     /// room than the payment has just freed.
-    #[reply(10)]
+    #[reply(16)]
     fn paid_out(&mut self, _reply: Result<()>, seller: Address) {
         if amount() > 0 {
             self.owed.insert(&seller, &(self.owed(seller) + amount()));
@@ -153,12 +211,11 @@ impl Inscriptions {
         self.changed.emit(&inscription);
         self.inscriptions.insert(inscription);
     }
+}
 
-    fn keep_spare(&mut self) {
-        if self.spare.is_empty() {
-            self.spare.push(&vec![0; 24 << 10]);
-        }
-    }
+fn keep_room() -> Result<()> {
+    ensure!(storage_left() >= ROOM_BYTES, "state_full", "the collection needs more storage");
+    Ok(())
 }
 
 fn not_found(number: u64) -> Refusal {

@@ -10,12 +10,19 @@ fn gallery() -> Address {
     Address(std::array::from_fn(|at| if at < 16 { 1 } else { !1 }))
 }
 
-/// A seller that takes no payments.
+/// Takes no payments, and lends the inscriptions that it accepts to Cat.
 #[shared_object]
 pub struct Gallery {}
 
 #[shared_object]
-impl Gallery {}
+impl Gallery {
+    #[inscription_receiver]
+    pub fn receive(&mut self, _from: Address, number: u64, memo: String) -> Result<()> {
+        ensure!(memo == "loan", "no_loan", "the gallery takes only loans");
+        send(caller(), assets::Inscriptions::TRANSFER, (CAT, number));
+        Ok(())
+    }
+}
 
 /// A market whose fee is 3, and the number of an inscription that the seller offers for 100.
 fn offered_by(seller: Address) -> (Local<Inscriptions>, u64) {
@@ -45,10 +52,7 @@ fn the_first_buyer_gets_it_and_the_seller_gets_the_price() {
     assert_eq!(buy(&mut market, CAT, 103, number).unwrap_err(), "not_for_sale");
     assert_eq!((market.paid(), market.balance()), (&[(ANN, 100)][..], 0));
     let held = |holder| market.get(|market| market.held_by(holder, PageRange::first(10))).items;
-    assert_eq!(
-        (held(ANN), held(BOB)),
-        (vec![], vec![Inscription { number, author: ANN, holder: BOB, price: None }])
-    );
+    assert_eq!((held(ANN), held(BOB)), (vec![], vec![number]));
     assert_eq!(market.get(|market| market.content(number)).unwrap(), b"a poem");
 }
 
@@ -59,14 +63,17 @@ fn only_the_holder_offers_or_gives_and_a_gift_ends_the_offer() {
         market.by(BOB, |market| market.offer(number, Some(1))).unwrap_err().kind,
         "not_holder"
     );
-    assert_eq!(market.by(BOB, |market| market.give(number, BOB)).unwrap_err().kind, "not_holder");
+    assert_eq!(
+        market.by(BOB, |market| market.transfer(BOB, number)).unwrap_err().kind,
+        "not_holder"
+    );
     for proceeds in [0, u64::MAX] {
         assert_eq!(
             market.by(ANN, |market| market.offer(number, Some(proceeds))).unwrap_err().kind,
             "bad_price"
         );
     }
-    market.by(ANN, |market| market.give(number, CAT)).unwrap();
+    market.by(ANN, |market| market.transfer(CAT, number)).unwrap();
     assert_eq!(buy(&mut market, BOB, 103, number).unwrap_err(), "not_for_sale");
 }
 
@@ -94,4 +101,19 @@ fn a_seller_that_refuses_the_money_can_collect_it_later() {
     market.by(gallery(), |market| market.collect(ANN)).unwrap();
     assert_eq!((market.paid().last(), market.balance()), (Some(&(ANN, 94)), 0));
     assert_eq!(market.get(|market| market.owed(gallery())), 0);
+}
+
+#[test]
+fn an_object_passes_on_what_it_accepts_and_what_it_refuses_comes_back() {
+    let (mut market, number) = offered_by(ANN);
+    for (memo, holder) in [("gift", ANN), ("loan", CAT)] {
+        let offer = |market: &mut Inscriptions| {
+            market.transfer_and_call(gallery(), number, memo.into(), None)
+        };
+        market.by(ANN, offer).unwrap();
+        assert_eq!(market.by(ANN, offer).unwrap_err().kind, "not_holder");
+        assert_eq!(buy(&mut market, BOB, 103, number).unwrap_err(), "not_for_sale");
+        assert_eq!(market.deliver(), []);
+        assert_eq!(market.get(|market| market.holder(number)), Ok(holder));
+    }
 }

@@ -92,7 +92,7 @@ fn challenges_are_encoded_as_rfc_4648_says() {
 fn the_real_module_signs_in_with_a_twentieth_of_its_fuel() {
     let (accounts, passkey) = registered();
     let assertion = passkey.approve(accounts.address(), PHONE, SITE, VERIFIED);
-    let (outcome, fuel) = accounts.dry_run::<()>(PHONE, 2, (ID.to_vec(), assertion));
+    let (outcome, fuel) = accounts.dry_run(PHONE, Accounts::SIGN_IN, (ID.to_vec(), assertion));
     assert!(
         outcome.is_ok() && fuel < smt_object::test::limits::FUEL_MAX / 20,
         "{outcome:?} with {fuel} fuel"

@@ -123,6 +123,6 @@ fn the_owner_frees_the_room_of_a_delayed_job() {
 fn the_dearest_take_fits_its_fuel() {
     let queue = &mut poisoned(49);
     submit(queue, PAYLOAD_BYTES_MAX).unwrap();
-    let (lease, _fuel) = queue.dry_run::<Option<Lease>>(WORKER, 11, (1_000u32,));
+    let (lease, _fuel) = queue.dry_run(WORKER, Queue::TAKE, (1_000u32,));
     assert_eq!(lease.unwrap().unwrap().payload.len(), PAYLOAD_BYTES_MAX);
 }

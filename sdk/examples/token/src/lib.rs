@@ -1,22 +1,19 @@
+use smt_object::assets::{Metadata, RECEIVER_GAS, RETURNED_GAS, Receiver};
 use smt_object::*;
 
-/// The method that `transfer_and_call` calls. If users could choose it, they could make the token
-/// do anything in its own name.
-const RECEIVE: u32 = 1000;
-/// The gas of that call. It covers an exchange's work and the postage of its payout.
-const RECEIVE_GAS: u64 = 5_000_000;
+/// The storage that stays free for ten messages, so that strangers who fill the rest with accounts
+/// cannot lock the tokens in.
+const ROOM_BYTES: u64 = 36 << 10;
+/// The storage by which an account can grow with its balance.
+const GROWTH_BYTES: u64 = 12;
 
-/// A fungible token. Its supply is fixed, so no balance can overflow.
+/// A fungible token with the standard interface. Its supply is fixed, so no balance can overflow.
+/// Callers pay for their transfers, so it works without gas of its own.
 #[shared_object]
 pub struct Token {
-    name: String,
+    metadata: Value<Metadata>,
     supply: u64,
-    /// Balances have a fixed size and are never removed, so a transfer between accounts works even
-    /// if the storage is full.
-    balances: Map<Address, [u8; 8]>,
-    /// Padding that keeps room for ten messages. Sending removes it, and a new account has to put
-    /// it back.
-    spare: List<Bytes>,
+    balances: Map<Address, u64>,
     /// Tokens have changed hands. The first transfer comes from the token itself.
     transferred: Event<Transfer>,
 }
@@ -30,54 +27,71 @@ pub struct Transfer {
 
 #[shared_object]
 impl Token {
-    /// The creator gets the whole supply.
+    /// The creator gets the whole supply. By default the symbol is the name, and there are no
+    /// decimals.
     #[init]
-    fn init(&mut self, name: String, supply: u64) {
-        (self.name, self.supply) = (name, supply);
+    fn init(&mut self, name: String, supply: u64, symbol: Option<String>, decimals: Option<u8>) {
+        let (symbol, decimals) = (symbol.unwrap_or_else(|| name.clone()), decimals.unwrap_or(0));
+        self.metadata.set(&Metadata { name, symbol, decimals });
+        self.supply = supply;
         self.credit(caller(), supply);
         self.transferred.emit(&Transfer { from: object(), to: caller(), amount: supply });
     }
 
-    /// The name and the supply.
     #[getter(1)]
-    pub fn about(&self) -> (String, u64) {
-        (self.name.clone(), self.supply)
+    pub fn metadata(&self) -> Metadata {
+        self.metadata.get().unwrap_or_default()
     }
 
     #[getter(2)]
     pub fn balance(&self, holder: Address) -> u64 {
-        self.balances.get(&holder).map_or(0, u64::from_be_bytes)
+        self.balances.get(&holder).unwrap_or(0)
     }
 
-    /// Moves tokens without telling the receiver. To pay an exchange, use `transfer_and_call`.
-    #[mutator(3)]
+    /// Moves tokens without telling the receiver. To pay an object, use `transfer_and_call`.
+    #[mutator(3, caller_pays)]
     pub fn transfer(&mut self, to: Address, amount: u64) -> Result<()> {
         self.debit(amount)?;
+        self.open(to)?;
         self.credit(to, amount);
         self.transferred.emit(&Transfer { from: caller(), to, amount });
         Ok(())
     }
 
-    /// Offers tokens to an object in any shard. It gets them if its method 1000 accepts them, and
-    /// otherwise they come back.
-    #[mutator(4)]
-    pub fn transfer_and_call(&mut self, to: Address, amount: u64, memo: String) -> Result<()> {
+    /// Offers tokens to an object in any shard. They come back unless it accepts them. `gas` is
+    /// what the object may use for that, by default 5,000,000.
+    #[mutator(4, caller_pays)]
+    pub fn transfer_and_call(
+        &mut self,
+        to: Address,
+        amount: u64,
+        memo: String,
+        gas: Option<u64>,
+    ) -> Result<()> {
         self.debit(amount)?;
-        self.spare.pop();
         // The receiver's account is opened now, while a lack of room can still refuse the call.
-        self.credit(to, 0);
-        send(to, RECEIVE, (caller(), amount, memo))
-            .gas(RECEIVE_GAS)
-            .then(5, (caller(), to, amount));
+        self.open(to)?;
+        send(to, Receiver::TOKENS, (caller(), amount, memo))
+            .gas(gas.unwrap_or(RECEIVER_GAS))
+            .reply_gas(if caller().is_object() { 2 * RETURNED_GAS } else { 0 })
+            .then(Self::SETTLED, (caller(), to, amount));
         Ok(())
     }
 
-    /// It cannot fail, because it only adds to an account that exists.
-    #[reply(5)]
+    #[getter(5)]
+    pub fn supply(&self) -> u64 {
+        self.supply
+    }
+
+    /// It cannot fail, because it only adds to an account that exists. Its message is prepaid, and
+    /// takes the room that the offer has just freed.
+    #[reply(10)]
     fn settled(&mut self, reply: Result<()>, from: Address, to: Address, amount: u64) {
         self.credit(if reply.is_ok() { to } else { from }, amount);
         if reply.is_ok() {
             self.transferred.emit(&Transfer { from, to, amount });
+        } else if from.is_object() {
+            send(from, Receiver::RETURNED, (to, amount)).gas(RETURNED_GAS);
         }
     }
 
@@ -88,15 +102,23 @@ impl Token {
             "bad_amount",
             "send at least 1, and at most your {balance}"
         );
-        self.balances.insert(&caller(), &(balance - amount).to_be_bytes());
+        self.balances.insert(&caller(), &(balance - amount));
+        Ok(())
+    }
+
+    /// Opens an account, unless it exists. Accounts are never closed, so transfers between them
+    /// work even if the storage is full.
+    fn open(&mut self, holder: Address) -> Result<()> {
+        if !self.balances.contains(&holder) {
+            let room = ROOM_BYTES + GROWTH_BYTES * u64::from(self.balances.len());
+            ensure!(storage_left() >= room, "state_full", "a new account needs more storage");
+            self.balances.insert(&holder, &0);
+        }
         Ok(())
     }
 
     fn credit(&mut self, to: Address, amount: u64) {
-        if !self.balances.contains(&to) && self.spare.is_empty() {
-            self.spare.push(&vec![0; 24 << 10]);
-        }
-        self.balances.insert(&to, &(self.balance(to) + amount).to_be_bytes());
+        self.balances.insert(&to, &(self.balance(to) + amount));
     }
 }
 

@@ -13,7 +13,7 @@ pub struct Shop {
 
 #[shared_object]
 impl Shop {
-    #[mutator(1000)]
+    #[token_receiver]
     pub fn receive(&mut self, from: Address, amount: u64, memo: String) -> Result<()> {
         assert!(memo != "coffee", "there is no coffee");
         ensure!(amount == 30, "wrong_price", "tea costs 30");
@@ -56,7 +56,7 @@ fn holders_transfer_what_they_have_and_no_more() {
 #[test]
 fn tokens_on_their_way_belong_to_nobody_until_the_receiver_accepts_them() {
     let mut gold = gold(100);
-    gold.by(ANN, |gold| gold.transfer_and_call(SHOP, 30, "tea".into())).unwrap();
+    gold.by(ANN, |gold| gold.transfer_and_call(SHOP, 30, "tea".into(), None)).unwrap();
     assert_eq!(balances(&gold), [70, 0, 0]);
     assert_eq!(gold.deliver(), []);
     assert_eq!(balances(&gold), [70, 0, 30]);
@@ -78,10 +78,65 @@ fn tokens_come_back_however_the_message_fails() {
         (object_at(2), 30, ""),
         (itself, 30, ""),
     ] {
-        gold.by(ANN, |gold| gold.transfer_and_call(to, amount, memo.into())).unwrap();
+        gold.by(ANN, |gold| gold.transfer_and_call(to, amount, memo.into(), None)).unwrap();
     }
     gold.fail_next("shard_busy");
     assert_eq!(gold.deliver(), []);
     assert_eq!(balances(&gold), [1_000, 0, 0]);
     assert_eq!(gold.events::<Transfer>("transferred").len(), 1);
+}
+
+/// Passes all tokens on to the address in its field.
+#[shared_object]
+pub struct Till {
+    next: Address,
+}
+
+#[shared_object]
+impl Till {
+    #[token_receiver]
+    pub fn receive(&mut self, _from: Address, amount: u64, memo: String) {
+        if self.next.is_object() {
+            let offer = (self.next, amount, String::new(), None);
+            send(caller(), assets::Token::TRANSFER_AND_CALL, offer).gas(memo.parse().unwrap());
+        } else {
+            send(caller(), assets::Token::TRANSFER, (self.next, amount));
+        }
+    }
+}
+
+#[test]
+fn a_receiver_spends_tokens_in_the_call_that_accepts_them() {
+    let till = object_at(2);
+    for (next, gas, wanted) in
+        [(BOB, "", [70, 30, 0]), (SHOP, "6000000", [70, 0, 30]), (SHOP, "5000000", [70, 0, 0])]
+    {
+        let mut gold = gold(100);
+        gold.put(till, Local::<Till>::new(BOB));
+        gold.at::<Till, _>(till, |till| till.by(BOB, |till| till.next = next));
+        gold.by(ANN, |gold| gold.transfer_and_call(till, 30, gas.into(), None)).unwrap();
+        assert_eq!((gold.deliver(), balances(&gold)), (vec![], wanted));
+    }
+}
+
+#[test]
+fn a_full_token_opens_no_account_and_still_serves_the_others() {
+    let mut gold = gold(100);
+    gold.by(ANN, |gold| gold.transfer(SHOP, 1)).unwrap();
+    let mut gold = gold.with_storage_left(ROOM_BYTES);
+    assert_eq!(gold.by(ANN, |gold| gold.transfer(BOB, 1)).unwrap_err().kind, "state_full");
+    gold.by(ANN, |gold| gold.transfer_and_call(SHOP, 30, "tea".into(), None)).unwrap();
+    assert_eq!((gold.deliver(), balances(&gold)), (vec![], [69, 0, 31]));
+}
+
+#[test]
+fn other_programs_read_it_through_the_standard_interface() {
+    use assets::Token as Standard;
+    let (mut shop, token) = (Local::<Shop>::new(BOB), object_at(2));
+    let arguments = ("Gold".to_owned(), 150u64, Some("GLD".to_owned()), Some(2u8));
+    shop.put(token, Local::<Token>::create(ANN, arguments).unwrap());
+    let metadata = Metadata { name: "Gold".into(), symbol: "GLD".into(), decimals: 2 };
+    assert_eq!(shop.get(|_| call(token, Standard::METADATA, ())), Ok(metadata));
+    assert_eq!(shop.get(|_| call(token, Standard::BALANCE, (ANN,))), Ok(150));
+    assert_eq!(shop.get(|_| call(token, Standard::SUPPLY, ())), Ok(150));
 }

@@ -42,7 +42,7 @@ impl Tournament {
             now()
         );
         (self.fee, self.end) = (fee, end);
-        schedule(end, 7, ());
+        schedule(end, Self::FINISH, ());
         Ok(())
     }
 

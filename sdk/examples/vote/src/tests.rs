@@ -80,9 +80,12 @@ fn a_poll_has_a_crowd_that_fits_the_tree() {
 #[ignore = "needs smt-node"]
 fn the_largest_poll_fits_its_fuel() {
     let (vote, (nullifier, proof)) = (among(&CARDS), ballot());
-    let (opened, fuel) =
-        vote.dry_run::<u32>(user(1), 10, (String::new(), vec![CARDS[0].to_owned(); MEMBERS_MAX]));
+    let (opened, fuel) = vote.dry_run(
+        user(1),
+        Vote::OPEN_POLL,
+        (String::new(), vec![CARDS[0].to_owned(); MEMBERS_MAX]),
+    );
     assert!(opened.is_ok() && fuel < 7_000_000, "{opened:?}, {fuel} fuel");
-    let (counted, fuel) = vote.dry_run::<()>(user(2), 11, (0u32, true, nullifier, proof));
+    let (counted, fuel) = vote.dry_run(user(2), Vote::CAST, (0u32, true, nullifier, proof));
     assert!(counted.is_ok() && fuel < 2_000_000, "{counted:?}, {fuel} fuel");
 }

@@ -56,7 +56,8 @@ pub fn getter(_: TokenStream, item: TokenStream) -> TokenStream {
 
 /// Lets clients call a method that may change the object: `#[mutator(2)]`, with an id that no other
 /// method has. With `#[mutator(2, payable)]` a call may carry money, which `amount()` returns, and
-/// which goes back if the method fails.
+/// which goes back if the method fails. With `#[mutator(2, caller_pays)]` the object never pays the
+/// gas of a call, so strangers cannot stop the method by using up that gas.
 #[proc_macro_attribute]
 pub fn mutator(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
@@ -67,6 +68,30 @@ pub fn mutator(_: TokenStream, item: TokenStream) -> TokenStream {
 /// has no receiver, the money goes back to the payer. Only the network can call this method.
 #[proc_macro_attribute]
 pub fn receiver(_: TokenStream, item: TokenStream) -> TokenStream {
+    misplaced(item)
+}
+
+/// Marks the mutator that a token calls for `transfer_and_call`:
+/// `#[token_receiver] pub fn receive(&mut self, from: Address, amount: u64, memo: String)`. The
+/// object gets the tokens unless the method fails. Anybody can call it and claim anything, so check
+/// that `caller()` is a token that you trust. The method is `caller_pays`.
+#[proc_macro_attribute]
+pub fn token_receiver(_: TokenStream, item: TokenStream) -> TokenStream {
+    misplaced(item)
+}
+
+/// Like `#[token_receiver]`, for an inscription. The second argument is the inscription's number.
+#[proc_macro_attribute]
+pub fn inscription_receiver(_: TokenStream, item: TokenStream) -> TokenStream {
+    misplaced(item)
+}
+
+/// Marks the mutator that an asset calls when this object's `transfer_and_call` was refused, and
+/// the asset is back: `#[asset_returned] pub fn returned(&mut self, to: Address, amount: u64)`. For
+/// an inscription, the second argument is its number. Check `caller()` as in `#[token_receiver]`.
+/// The method has 500,000 fuel, and does not run again if it fails.
+#[proc_macro_attribute]
+pub fn asset_returned(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 

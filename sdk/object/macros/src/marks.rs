@@ -18,6 +18,13 @@ const WITH_ID: [&str; 4] = ["getter", "mutator", "receiver", "reply"];
 /// id.
 const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
 
+/// The marks of the mutators that assets call, with the ids of `assets::Receiver`.
+const ASSET_RECEIVERS: [(&str, u32); 3] =
+    [("token_receiver", 1000), ("inscription_receiver", 1001), ("asset_returned", 1002)];
+
+/// The words that may follow the id of a mutator.
+const OPTIONS: [&str; 2] = ["payable", "caller_pays"];
+
 /// The lowest of the method ids that are reserved for the SDK.
 const FIRST_RESERVED: u32 = 0xFFFF_FF00;
 
@@ -32,34 +39,51 @@ pub(crate) struct Mark {
 }
 
 impl Mark {
-    /// Returns whether the mark lets calls carry money, as in `#[mutator(1, payable)]`. Any word
-    /// after the id counts here, because `id` rejects all words except `payable`.
-    pub(crate) fn is_payable(&self) -> bool {
-        self.options().is_ok_and(|(_, word)| word.is_some())
+    /// Returns the kind of the method in the program's description.
+    pub(crate) fn described_kind(&self) -> &'static str {
+        if self.asset_receiver().is_some() { "mutator" } else { self.kind }
     }
 
-    /// Parses the mark's arguments: the id, and the optional word after it.
-    fn options(&self) -> Result<(u32, Option<Ident>)> {
+    /// Returns the method's id if an asset calls it.
+    pub(crate) fn asset_receiver(&self) -> Option<u32> {
+        ASSET_RECEIVERS.into_iter().find(|(kind, _)| *kind == self.kind).map(|(_, id)| id)
+    }
+
+    /// Returns whether one of the `OPTIONS` follows the id, as in `#[mutator(1, payable)]`. The
+    /// sender of an asset always pays for its receiver.
+    pub(crate) fn has(&self, option: &str) -> bool {
+        (option == "caller_pays" && self.kind.ends_with("_receiver"))
+            || self.arguments().is_ok_and(|(_, words)| words.iter().any(|word| word == option))
+    }
+
+    /// Parses the mark's arguments: the id, and the words after it.
+    fn arguments(&self) -> Result<(u32, Punctuated<Ident, Token![,]>)> {
         self.meta.require_list()?.parse_args_with(|input: ParseStream| {
             let id = input.parse::<LitInt>()?.base10_parse()?;
-            Ok((id, input.parse::<Option<Token![,]>>()?.map(|_| input.parse()).transpose()?))
+            if !input.is_empty() {
+                input.parse::<Token![,]>()?;
+            }
+            Ok((id, Punctuated::parse_terminated(input)?))
         })
     }
 
     /// Validates the mark's arguments, and returns the method's id, or `None` for a mark in
-    /// `WITHOUT_ID`. Only a mutator can be `payable`, and not the one with id 0, which is for
+    /// `WITHOUT_ID`. Only a mutator can have options, and not the one with id 0, which is for
     /// upgrades.
     pub(crate) fn id(&self) -> Result<Option<u32>> {
         let (kind, error) = (self.kind, |text: String| Err(Error::new_spanned(&self.meta, text)));
-        if WITHOUT_ID.contains(&kind) {
-            let text =
-                format!("clients cannot call this method, so it has no id: write `#[{kind}]`");
-            return self.meta.require_path_only().map_or_else(|_| error(text), |_| Ok(None));
+        if !WITH_ID.contains(&kind) {
+            let text = format!("you cannot choose the id of this method: write `#[{kind}]`");
+            let id = self.asset_receiver();
+            return self.meta.require_path_only().map_or_else(|_| error(text), |_| Ok(id));
         }
-        match self.options() {
-            Ok((id, Some(word))) if word != "payable" || kind != "mutator" || id == 0 => error(
-                "only the word `payable` may follow an id, and only that of a mutator: \
-                 `#[mutator(1, payable)]`"
+        let is_allowed = |word: &Ident, id| {
+            kind == "mutator" && id != 0 && OPTIONS.iter().any(|option| word == option)
+        };
+        match self.arguments() {
+            Ok((id, words)) if !words.iter().all(|word| is_allowed(word, id)) => error(
+                "only the words `payable` and `caller_pays` may follow an id, and only that of a \
+                 mutator: `#[mutator(1, payable)]`"
                     .to_owned(),
             ),
             Ok((FIRST_RESERVED.., _)) => {
@@ -110,7 +134,8 @@ fn kind(meta: &Meta) -> Option<&'static str> {
     let path = meta.path();
     let written = quote!(#path).to_string().replace(' ', "");
     let name = written.trim_start_matches("::").trim_start_matches("smt_object::");
-    WITH_ID.into_iter().chain(WITHOUT_ID).find(|kind| name == *kind)
+    let receivers = ASSET_RECEIVERS.map(|(kind, _)| kind);
+    WITH_ID.into_iter().chain(WITHOUT_ID).chain(receivers).find(|kind| name == *kind)
 }
 
 /// Expands `cfg_attr` recursively. Returns the attributes inside it, each with the predicate under

@@ -6,11 +6,14 @@
 //! method's name, types and documentation, from which clients are generated. The *handler* decodes
 //! a call's arguments, calls the method and encodes its answer.
 //!
-//! Both go into associated constants with agreed names, the [`slots`]. The macro on the object's
-//! struct, which cannot see this block, builds the method table from those constants.
+//! The method also gets a *handle*, the constant by which programs name it.
+//!
+//! The description and the handler go into associated constants with agreed names, the [`slots`].
+//! The macro on the object's struct, which cannot see this block, builds the method table from
+//! those constants.
 
 use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
-use quote::{quote, quote_spanned};
+use quote::{format_ident, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{
@@ -21,14 +24,15 @@ use syn::{
 use crate::marks::{self, Mark};
 use crate::{descriptions, documentation, read, slots};
 
-/// Expands one `impl` block. Returns the block without its marks, a second block with the slots,
-/// and compile-time checks of the methods' calls of `emit`.
+/// Expands one `impl` block. Returns the block without its marks, blocks with the slots and the
+/// handles, and compile-time checks of the methods' calls of `emit`.
 pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
     let (object, mut marked, mut checks) = (item.self_ty.clone(), Vec::new(), Tokens::new());
     for part in &mut item.items {
         let ImplItem::Fn(method) = part else { continue };
         let marks = marks::take(method);
-        if let Some(mark) = marks.iter().find(|mark| matches!(mark.kind, "getter" | "mutator")) {
+        let is_callable = |mark: &&Mark| matches!(mark.described_kind(), "getter" | "mutator");
+        if let Some(mark) = marks.iter().find(is_callable) {
             measure(mark, method);
         }
         marked.extend(marks.into_iter().map(|mark| (mark, method.clone())));
@@ -39,8 +43,11 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
     // Emit the `impl` block even after an error, so that one mistake does not cause further errors
     // about missing methods.
     let slots = fill_slots(&marked).unwrap_or_else(Error::into_compile_error);
+    let handles = marked.iter().filter_map(|(mark, method)| handle(mark, method));
     quote! {
         #item
+        #[allow(dead_code, private_interfaces, clippy::non_minimal_cfg, clippy::type_complexity)]
+        impl #object { #(#handles)* }
         #[doc(hidden)]
         #[allow(non_upper_case_globals, clippy::non_minimal_cfg)]
         impl #object { #slots }
@@ -51,7 +58,7 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
 /// Wraps the method's body so that a unit test, which calls the method directly, can measure the
 /// sizes of its arguments and its answer. This adds no code to the program's WebAssembly module.
 fn measure(mark: &Mark, method: &mut ImplItemFn) {
-    let (kind, is_payable) = (mark.kind, mark.is_payable());
+    let (kind, is_payable) = (mark.kind, mark.has("payable"));
     let (Ok((names, types)), None) = (arguments(kind, &method.sig), method.sig.constness) else {
         return;
     };
@@ -63,6 +70,39 @@ fn measure(mark: &Mark, method: &mut ImplItemFn) {
         });
         ::smt_object::dispatch::measure_answer::<#returns>(|| -> #returns #body)
     };
+}
+
+/// Generates the handle of a getter, a mutator or a reply method. Returns `None` for any other
+/// method, and for a mistake, which `fill_slots` reports.
+fn handle(mark: &Mark, method: &ImplItemFn) -> Option<Tokens> {
+    let id = mark.id().ok()?.filter(|id| *id != 0)?;
+    let (types, returns) = (arguments(mark.kind, &method.sig).ok()?.1, returns(&method.sig));
+    let (visibility, of) = match (mark.kind, types.as_slice()) {
+        ("receiver", _) | ("reply", []) => return None,
+        ("reply", [reply, further @ ..]) => {
+            let is_unit = quote!(#reply).to_string().replace(' ', "").ends_with("Result<()>");
+            let reply =
+                if is_unit { quote!(::smt_object::handle::AnyAnswer) } else { quote!(#reply) };
+            // Only an object's own messages can name its reply methods.
+            (quote!(pub(crate)), quote!(ReplyHandle<#reply, (#(#further,)*)>))
+        }
+        _ => {
+            let money = if mark.has("payable") { quote!(Payable) } else { quote!(NotPayable) };
+            let (visibility, answer) =
+                (&method.vis, quote!(<#returns as ::smt_object::call::Answer>::Value));
+            let of = quote!(Handle<Self, (#(#types,)*), #answer, ::smt_object::handle::#money>);
+            (quote!(#visibility), of)
+        }
+    };
+    let (name, condition) = (method.sig.ident.unraw(), &mark.condition);
+    let constant = format_ident!("{}", name.to_string().to_uppercase(), span = name.span());
+    let text = format!("The handle of `{name}`.");
+    Some(quote! {
+        #[cfg(#condition)]
+        #[doc = #text]
+        #visibility const #constant: ::smt_object::handle::#of =
+            <::smt_object::handle::#of>::with_id(#id);
+    })
 }
 
 /// Generates the slots for a block's marked methods, each under its mark's `#[cfg]` condition.
@@ -102,9 +142,20 @@ fn fill_slots(marked: &[(Mark, ImplItemFn)]) -> Result<Tokens> {
 /// Generates a method's dispatch entry: its description, and the handler that calls it. `id` is
 /// `None` only for `init`.
 fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
-    let (kind, is_payable) = (mark.kind, mark.is_payable());
-    let (signature, returns) = (&method.sig, returns(&method.sig));
-    let (arguments, mut types) = arguments(kind, signature)?;
+    let (is_payable, caller_pays) = (mark.has("payable"), mark.has("caller_pays"));
+    let (kind, signature, returns) = (mark.described_kind(), &method.sig, returns(&method.sig));
+    let (arguments, mut types) = arguments(mark.kind, signature)?;
+    if mark.asset_receiver().is_some() {
+        let count = if mark.kind == "asset_returned" { 2 } else { 3 };
+        if types.len() != count {
+            let text = "an asset passes an `Address`, and the amount or number as a `u64`. A \
+                        receiver also gets the memo as a `String`";
+            return Err(Error::new_spanned(signature, text));
+        }
+        // As for a `#[receiver]` below, the forced types make the compiler check the declared ones.
+        let forced = [quote!(::smt_object::Address), quote!(u64), quote!(::std::string::String)];
+        types = forced.into_iter().take(count).map(Type::Verbatim).collect();
+    }
     // A `#[receiver]` method handles payments to the object that call no method.
     if kind == "receiver" {
         if types.len() != 1 {
@@ -162,6 +213,7 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
                 text: #text,
                 kind: #kind,
                 is_payable: #is_payable,
+                caller_pays: #caller_pays,
                 arguments: &[#(#named),*],
                 returns: <#returns as ::smt_object::call::Answer>::TYPE,
             },

@@ -134,6 +134,11 @@ fn methods(name: &Ident, fields: &[Type]) -> Tokens {
             const __TABLE: __dispatch::Methods<__COUNT> =
                 __dispatch::collect::<#name, __COUNT>(__GROUPS);
 
+            // The compiler prints this name if another crate tries to schedule a method.
+            #[allow(non_camel_case_types)]
+            pub(crate) struct a_program_can_schedule_only_its_own_methods;
+            impl ::smt_object::handle::Own<a_program_can_schedule_only_its_own_methods> for #name {}
+
             impl __dispatch::Object for #name {
                 const METHODS: &'static [::smt_object::description::Method] =
                     &{ __TABLE.descriptions };

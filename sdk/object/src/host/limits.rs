@@ -13,6 +13,8 @@ pub const FUEL_MAX: u64 = 10_000_000;
 pub const MESSAGE_GAS: u64 = 1_000_000;
 /// The gas of a message with money, which the payment's fee pays for.
 pub const FEE_GAS: u64 = 2_000_000;
+/// The gas that the sender of a message pays in advance for the reply.
+pub const REPLY_GAS: u64 = 250_000;
 /// The amounts of gas that a sender may declare.
 pub const DECLARED_GAS: core::ops::RangeInclusive<u64> = 100_000..=64_000_000;
 /// The maximum size of a call's arguments, in bytes.

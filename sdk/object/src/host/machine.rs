@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use super::limits::*;
 use super::scratch::{Generator, Scratch};
-use super::shard::{Counters, Instance, Message, Program, Shard};
+use super::shard::{Counters, Instance, Message, Program, Shard, Stage};
 use crate::call::{Refusal, Result};
 use crate::data::Address;
 
@@ -138,20 +138,11 @@ pub(crate) fn enter<A>(
         with(|machine| {
             // Charge the base price of a call, and an estimate for starting its module.
             machine.charge(CALL_FUEL + START_FUEL, 0);
-            machine
-                .shard
-                .objects
-                .get(&object)
-                .filter(|found| !found.counters.is_destroyed)
-                .map(drop)
+            machine.shard.has(&object).then_some(())
         })
         .unwrap_or_else(|| abort("unknown_object", format!("there is no object at {object}")));
         let answer = act().map_err(Failure::Refused)?;
-        if with(|machine| {
-            machine.object().counters.is_destroyed && !machine.object().pending.is_empty()
-        }) {
-            abort("pending", "the object cannot end before the replies to its messages have run");
-        }
+        check_end();
         Ok(answer)
     }));
     let outcome =
@@ -196,6 +187,37 @@ pub(crate) fn receive(amount: u64) {
 /// Removes a pending message of the current object. The message is restored if the call fails.
 pub(crate) fn end_pending(number: u64) {
     with(|machine| machine.set(|object| &mut object.pending, number, None));
+}
+
+/// Aborts the running call if it has destroyed its object while messages are pending.
+fn check_end() {
+    if with(|machine| {
+        machine.object().counters.is_destroyed && !machine.object().pending.is_empty()
+    }) {
+        abort("pending", "the object cannot end before the replies to its messages have run");
+    }
+}
+
+/// Aborts the running call unless `gas` covers its fuel so far, and the postage of what it has sent
+/// since the turn `start`. The network also counts the bytes that the call stores.
+pub(crate) fn check_prepaid(gas: u64, start: u64) {
+    // The network looks at the cost last.
+    check_end();
+    let postage = |message: &Message| match message.stage {
+        Stage::Sent { turn } if turn > start => {
+            let own = message.gas.unwrap_or(MESSAGE_GAS) + REPLY_GAS;
+            message.reply_gas + if message.amount == 0 { own } else { 0 }
+        }
+        Stage::Queued { turn, .. } if turn > start => message.reply_gas + REPLY_GAS,
+        _ => 0,
+    };
+    let cost = with(|machine| {
+        let pending = machine.shard.objects.values().flat_map(|object| object.pending.values());
+        machine.fuel_max - machine.fuel + pending.map(postage).sum::<u64>()
+    });
+    if cost > gas {
+        abort("no_gas", format!("the caller pays about {cost} gas for this, and has sent {gas}"));
+    }
 }
 
 /// Aborts the running call if it carries money although its method is not payable.

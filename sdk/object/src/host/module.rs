@@ -55,9 +55,10 @@ mod smt {
         pub(super) fn fee() -> u64;
         pub(super) fn pay(payee: &Address, amount: u64, memo: *const u8, len: usize);
         pub(super) fn send(object: &Address, method: u32, at: *const u8, len: usize);
-        pub(super) fn then(method: u32, at: *const u8, len: usize);
+        pub(super) fn then(method: u32, at: *const u8, len: usize, gas: u64);
         pub(super) fn declare_gas(gas: u64);
         pub(super) fn gas() -> u64;
+        pub(super) fn storage_left() -> u64;
         pub(super) fn sponsor(member: &Address, is_member: u32);
         pub(super) fn amount() -> u64;
         pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
@@ -204,8 +205,8 @@ pub fn send(object: &Address, method: u32, bytes: &[u8]) {
 
 /// Names the method that will handle the reply to the payment or message that was just sent.
 /// `bytes` holds additional arguments for that method.
-pub fn then(method: u32, bytes: &[u8]) {
-    unsafe { smt::then(method, bytes.as_ptr(), bytes.len()) }
+pub fn then(method: u32, bytes: &[u8], gas: u64) {
+    unsafe { smt::then(method, bytes.as_ptr(), bytes.len(), gas) }
 }
 
 pub fn declare_gas(gas: u64) {
@@ -214,6 +215,10 @@ pub fn declare_gas(gas: u64) {
 
 pub fn gas() -> u64 {
     unsafe { smt::gas() }
+}
+
+pub fn storage_left() -> u64 {
+    unsafe { smt::storage_left() }
 }
 
 pub fn sponsor(member: &Address, is_member: bool) {

@@ -3,9 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::call::Result;
+use crate::call::{Refusal, Result};
 use crate::data::Address;
 use crate::description::Method;
+
+/// The storage of an object on a network without prices.
+pub(crate) const FREE_BYTES: u64 = 256 << 20;
 
 /// All objects and programs of one test, with its clock and settings.
 #[derive(Debug, Clone, Default)]
@@ -21,6 +24,10 @@ pub(crate) struct Shard {
     pub(crate) seed: u64,
     /// The fee for each payment.
     pub(crate) fee: u64,
+    /// The last number that `next_turn` has returned.
+    pub(crate) turns: u64,
+    /// The refusals of all messages so far.
+    pub(crate) refusals: Vec<Refusal>,
 }
 
 /// A program that is compiled into the test as native code.
@@ -72,6 +79,8 @@ pub(crate) struct Instance {
     pub(crate) members: BTreeMap<Address, ()>,
     /// The object's gas. Only the test sets it: calls neither use it nor add to it.
     pub(crate) gas: u64,
+    /// The object's free storage, in bytes. Only the test sets it.
+    pub(crate) storage_left: u64,
 }
 
 impl Instance {
@@ -88,6 +97,7 @@ impl Instance {
             pending,
             members,
             gas: 0,
+            storage_left: FREE_BYTES,
         }
     }
 }
@@ -111,6 +121,8 @@ pub(crate) struct Scheduled {
     pub(crate) arguments: Vec<u8>,
     /// The number of consecutive failures of the call.
     pub(crate) failures: u32,
+    /// Orders the calls that are due at the same time.
+    pub(crate) turn: u64,
 }
 
 /// A payment or an asynchronous call that an object has sent. Its outcome returns to the sender as
@@ -125,12 +137,23 @@ pub(crate) struct Message {
     /// The id of the sender's method that handles the reply, and that method's additional
     /// arguments.
     pub(crate) then: Option<(u32, Vec<u8>)>,
+    /// The further gas that the sender has declared for that method.
+    pub(crate) reply_gas: u64,
     /// The outcome, once it is known.
     pub(crate) reply: Option<Result<Vec<u8>>>,
-    /// The position in the order of delivery: the ordinal of the operation that sent the message
-    /// or, once there is a reply, the reply. It is `None` if the method that handles the reply has
-    /// failed, which suspends delivery until the test retries it.
-    pub(crate) turn: Option<u64>,
+    /// Where the message is or, once there is a reply, where that is.
+    pub(crate) stage: Stage,
+}
+
+/// Where a message or reply is. Those with the least stage run first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Stage {
+    /// It has arrived at `time`, and waits in its object's queue.
+    Queued { time: u64, turn: u64 },
+    /// It is on its way, and arrives with the next cut.
+    Sent { turn: u64 },
+    /// The method that handles the reply has failed, so it waits for the test to retry it.
+    Failed,
 }
 
 /// What a message carries besides money.
@@ -143,6 +166,27 @@ pub(crate) enum Content {
 }
 
 impl Shard {
+    /// Returns a number that is higher than all earlier ones.
+    pub(crate) fn next_turn(&mut self) -> u64 {
+        self.turns += 1;
+        self.turns
+    }
+
+    /// Returns the stage of a message or reply that leaves now.
+    pub(crate) fn sent(&mut self) -> Stage {
+        Stage::Sent { turn: self.next_turn() }
+    }
+
+    /// Returns the stage of a message or reply that arrives now.
+    pub(crate) fn queued(&mut self) -> Stage {
+        Stage::Queued { time: self.time, turn: self.next_turn() }
+    }
+
+    /// Returns whether there is an object at `address` that has not been destroyed.
+    pub(crate) fn has(&self, address: &Address) -> bool {
+        self.objects.get(address).is_some_and(|found| !found.counters.is_destroyed)
+    }
+
     pub(crate) fn object(&mut self, address: &Address) -> &mut Instance {
         self.objects.get_mut(address).expect("there is no object at this address")
     }

@@ -10,11 +10,12 @@
 
 use std::collections::btree_map::Range;
 use std::ops::Bound::{self, Excluded, Unbounded};
+use std::sync::Arc;
 
 use super::limits::*;
 use super::machine::{self, Failure, Machine, abort, check_length, digest, with};
 use super::scratch::Scratch;
-use super::shard::{Content, Instance, Message, Scheduled};
+use super::shard::{Content, FREE_BYTES, Instance, Message, Scheduled};
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
 use crate::ensure;
@@ -189,6 +190,14 @@ pub fn gas() -> u64 {
     with_charge(READ_FUEL, 0, |machine| machine.object().gas)
 }
 
+/// Returns how many more bytes the object can store.
+pub fn storage_left() -> u64 {
+    with(|machine| {
+        machine.charge(2 * READ_FUEL + CHANGE_FUEL * machine.changed.len() as u64, 0);
+        machine.object().storage_left
+    })
+}
+
 /// Adds a member whose calls the object pays for, or removes one.
 pub fn sponsor(member: &Address, is_member: bool) {
     with_storage_charge(WRITE_FUEL, member.0.len(), |machine| {
@@ -234,20 +243,24 @@ pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
         };
         machine.counters().balance = rest;
         machine.push(|object| &mut object.paid, (*payee, amount));
-        // An object's address has a bit pattern that `of_object` imposes, so that function leaves
-        // it unchanged. The test's own objects and the registry count too, whatever their
-        // addresses.
-        let is_object =
-            *payee == Address::of_object(payee.0) || machine.shard.objects.contains_key(payee);
-        let is_object = is_object || *payee == REGISTRY;
+        let is_object = is_object(machine, payee);
         record_sent(machine, *payee, amount, content, is_object);
     });
+}
+
+/// Returns whether `address` is that of an object. The test's own objects and the registry count
+/// whatever their addresses.
+fn is_object(machine: &Machine, address: &Address) -> bool {
+    address.is_object() || machine.shard.objects.contains_key(address) || *address == REGISTRY
 }
 
 /// Sends a message without money, which calls `method` of `object` with the arguments in `bytes`.
 pub fn send(object: &Address, method: u32, bytes: &[u8]) {
     check_length("a message", bytes.len(), SENT_BYTES_MAX);
     with_storage_charge(SEND_FUEL + encoding_fuel(bytes), bytes.len(), |machine| {
+        if !is_object(machine, object) {
+            abort("unknown_object", "only objects get messages, and this is the address of a key");
+        }
         record_sent(machine, *object, 0, Content::Call(method, bytes.to_vec()), true);
     });
 }
@@ -264,9 +277,15 @@ fn record_sent(
     content: Content,
     calls_program: bool,
 ) {
-    // If no program runs, the reply is a success from the start. `turn` orders the deliveries.
-    let (reply, turn) = ((!calls_program).then(|| Ok(().to_bytes())), Some(machine.shard.ordinal));
-    let message = Message { to, amount, content, gas: None, then: None, reply, turn };
+    // If no program runs, the reply is a success from the start, and needs no cut to arrive.
+    let shard = Arc::make_mut(&mut machine.shard);
+    let (reply, stage) = if calls_program {
+        (None, shard.sent())
+    } else {
+        (Some(Ok(().to_bytes())), shard.queued())
+    };
+    let message =
+        Message { to, amount, content, gas: None, then: None, reply_gas: 0, reply, stage };
     let number = calls_program.then(|| store_pending(machine, None, message.clone()));
     machine.frame().latest = Some((number, message));
 }
@@ -305,7 +324,7 @@ pub fn declare_gas(gas: u64) {
 
 /// Names the method that will handle the reply to the call's latest payment or message. `bytes`
 /// holds additional arguments for that method.
-pub fn then(method: u32, bytes: &[u8]) {
+pub fn then(method: u32, bytes: &[u8], reply_gas: u64) {
     with_storage_charge(WRITE_FUEL + encoding_fuel(bytes), bytes.len(), |machine| {
         if bytes.len() > SENT_BYTES_MAX
             || machine.object().program.method(method).is_none_or(|found| found.kind != "reply")
@@ -315,12 +334,16 @@ pub fn then(method: u32, bytes: &[u8]) {
                 format!("`then` needs a method `#[reply({method})]`, and takes at most 1 KiB"),
             );
         }
+        if reply_gas > *DECLARED_GAS.end() {
+            abort("bad_gas", format!("a reply has at most {} more gas", DECLARED_GAS.end()));
+        }
         let (number, message) = machine
             .frame()
             .latest
             .take()
             .unwrap_or_else(|| abort("bad_then", "`then` must follow a payment or message"));
-        store_pending(machine, number, Message { then: Some((method, bytes.to_vec())), ..message });
+        let then = Some((method, bytes.to_vec()));
+        store_pending(machine, number, Message { then, reply_gas, ..message });
     });
 }
 
@@ -362,7 +385,7 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
     if object == REGISTRY {
         if method == 17 {
             // A unit test has no quotas, so `storage` answers as on a network without prices.
-            return Ok((256u64 << 20, 0u64).to_bytes());
+            return Ok((FREE_BYTES, 0u64).to_bytes());
         }
         ensure!(
             method == 3,
@@ -428,7 +451,8 @@ pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
             );
         }
         let (number, time) = (machine.object().counters.calls, time.max(machine.shard.time));
-        let call = Scheduled { time, every, method, arguments: bytes.to_vec(), failures: 0 };
+        let turn = Arc::make_mut(&mut machine.shard).next_turn();
+        let call = Scheduled { time, every, method, arguments: bytes.to_vec(), failures: 0, turn };
         machine.set(|object| &mut object.scheduled, number, Some(call));
         number
     })

@@ -19,7 +19,7 @@ use crate::context::{caller, now, object};
 use crate::data::{Address, Data};
 use crate::description::{Method, Named};
 use crate::dispatch::{Entry, Handler, INIT, Object, presence_field};
-use crate::reach::{Arguments, cancel, schedule};
+use crate::reach::{Arguments, cancel};
 use crate::state::{read, write};
 use crate::{ensure, host};
 
@@ -62,6 +62,7 @@ pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
                 text: "",
                 kind: "mutator",
                 is_payable: false,
+                caller_pays: false,
                 arguments,
                 returns: <() as Data>::TYPE,
             },
@@ -168,7 +169,7 @@ fn close<O: Object>(user: Address, mut sessions: Sessions, close: impl FnOnce(&m
     let (was_present, now) = (sessions.is_present(), now());
     close(&mut sessions);
     if was_present && !sessions.is_present() && O::LEFT.is_some() {
-        sessions.farewell = Some(schedule(now, FAREWELL, (user,)));
+        sessions.farewell = Some(host::schedule(now, 0, FAREWELL, &(user,).array()));
     }
     session_store::<O>().store(&user, sessions, was_present, now);
 }

@@ -11,6 +11,7 @@ use super::local::Local;
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
 use crate::dispatch::Object;
+use crate::handle::Handle;
 use crate::reach::Arguments;
 
 impl<T: Object> Local<T> {
@@ -20,15 +21,14 @@ impl<T: Object> Local<T> {
     /// numbers than this object would.
     ///
     /// # Panics
-    /// If `smt-node` is not in the `PATH`, the module does not compile, or the answer is not an
-    /// `A`.
+    /// If `smt-node` is not in the `PATH`, or the module does not compile.
     #[track_caller]
-    pub fn dry_run<A: Data>(
+    pub fn dry_run<A: Arguments, R: Data, M>(
         &self,
         caller: Address,
-        method: u32,
-        arguments: impl Arguments,
-    ) -> (Result<A>, u64) {
+        method: Handle<T, A, R, M>,
+        arguments: A,
+    ) -> (Result<R>, u64) {
         // `smt-node` finds the package in the working directory, which is where cargo runs a test.
         let node = Command::new("smt-node")
             .args(["object", "dry-run"])
@@ -36,7 +36,7 @@ impl<T: Object> Local<T> {
             .stdout(Stdio::piped())
             .spawn();
         let mut node = node.expect("a dry run needs `smt-node` in the PATH");
-        let request = self.dry_run_request(caller, method, &arguments.array());
+        let request = self.dry_run_request(caller, method.id(), &arguments.array());
         let sent = node.stdin.take().expect("it is a pipe").write_all(&request);
         let output = node.wait_with_output().expect("the process has started");
         assert!(sent.is_ok() && output.status.success(), "`smt-node object dry-run` has failed");
@@ -49,7 +49,7 @@ impl<T: Object> Local<T> {
         match failure {
             Some((kind, text)) => (Err(Refusal { kind, text }), fuel),
             None => (
-                Ok(A::from_bytes(&answer).expect("the method has answered with another type")),
+                Ok(R::from_bytes(&answer).expect("the method has answered with another type")),
                 fuel,
             ),
         }

@@ -71,6 +71,15 @@ impl<T: Object> Local<T> {
         self
     }
 
+    /// Sets the object's free storage, which [`storage_left()`](crate::storage_left) returns from
+    /// now on. Calls in a test use none of it.
+    #[must_use]
+    pub fn with_storage_left(mut self, bytes: u64) -> Self {
+        let address = self.address;
+        self.shard().object(&address).storage_left = bytes;
+        self
+    }
+
     /// Sets the seed for random numbers from now on. The same seed and calls always give the same
     /// numbers.
     #[must_use]
@@ -182,11 +191,12 @@ impl<T: Object> Local<T> {
     }
 
     /// Advances the clock, and runs the scheduled calls that become due, including those of the
-    /// other objects in the test's shard. A repeated call that fails backs off. Returns the
-    /// refusals of the calls that fail, and panics as [`Local::by`] does.
+    /// other objects in the test's shard. Messages stay on their way, but what has already arrived
+    /// runs too. A repeated call that fails backs off. Returns the refusals of the calls that fail,
+    /// and panics as [`Local::by`] does.
     #[track_caller]
     pub fn pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
-        let refusals = self.run_scheduled(milliseconds).into_iter().map(|failure| match failure {
+        let refusals = self.run_for(milliseconds).into_iter().map(|failure| match failure {
             Failure::Refused(refusal) => Ok(refusal),
             Failure::Aborted(reason) => Err(reason),
         });
@@ -195,7 +205,7 @@ impl<T: Object> Local<T> {
 
     /// Like [`Local::pass`], but returns all failures instead of panicking.
     pub fn try_pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
-        self.run_scheduled(milliseconds).into_iter().map(Refusal::from).collect()
+        self.run_for(milliseconds).into_iter().map(Refusal::from).collect()
     }
 
     /// Makes a plain payment from `payer` to the object. After an error the money is returned to
@@ -273,6 +283,7 @@ impl<T: Object> Local<T> {
         shard.programs.extend(brought.programs);
         (shard.time, shard.ordinal) =
             (shard.time.max(brought.time), shard.ordinal.max(brought.ordinal));
+        shard.turns = shard.turns.max(brought.turns);
     }
 
     /// Runs `work` on the object that was put or created at `address`, without removing it from
@@ -308,7 +319,7 @@ impl<T: Object> Local<T> {
             U::NAME
         );
         let (objects, programs) = ([(address, object)].into(), self.shard.programs.clone());
-        Local::in_shard(address, Shard { objects, programs, ..*self.shard })
+        Local::in_shard(address, Shard { objects, programs, refusals: Vec::new(), ..*self.shard })
     }
 
     /// Returns a `Local` for the object at `address` in `shard`.
@@ -360,46 +371,26 @@ impl<T: Object> Local<T> {
         self.operate(|| machine::enter(object, Some(caller), || machine::handle(method, bytes)))
     }
 
-    /// Advances the clock by `milliseconds`, runs the scheduled calls that become due in order of
-    /// time, and returns their failures.
+    /// Runs the scheduled call `number` of `object`.
     ///
     /// A periodic call is rescheduled after each run. Its delay doubles with each consecutive
     /// failure after the first, up to `BACK_OFF_MS_MAX`, but is never shorter than its period.
-    fn run_scheduled(&mut self, milliseconds: u64) -> Vec<Failure> {
-        let (end, mut failures) = (self.now() + milliseconds, Vec::new());
-        while let Some((time, number, object)) =
-            self.first_scheduled().filter(|(time, ..)| *time <= end)
-        {
-            let now = time.max(self.now());
-            self.shard().time = now;
-            let waiting = &mut self.shard().object(&object).scheduled;
-            let call = waiting[&number].clone();
-            // `every` is the call's period, which is 0 if the call runs only once.
-            if call.every == 0 {
-                waiting.remove(&number);
-            }
-            let failure = self.handle(object, object, call.method, &call.arguments).err();
-            if let Some(again) = self.shard().object(&object).scheduled.get_mut(&number) {
-                again.failures = if failure.is_some() { again.failures + 1 } else { 0 };
-                let pause = again
-                    .every
-                    .saturating_mul(2u64.saturating_pow(again.failures.saturating_sub(1)));
-                again.time = now.saturating_add(pause.min(BACK_OFF_MS_MAX).max(again.every));
-            }
-            failures.extend(failure);
+    pub(super) fn run_scheduled(&mut self, object: Address, number: u64) -> Result<(), Failure> {
+        let now = self.now();
+        let waiting = &mut self.shard().object(&object).scheduled;
+        let call = waiting[&number].clone();
+        // `every` is the call's period, which is 0 if the call runs only once.
+        if call.every == 0 {
+            waiting.remove(&number);
         }
-        self.shard().time = end;
-        failures
-    }
-
-    /// Returns the time, the number and the object of the scheduled call that is due first.
-    fn first_scheduled(&self) -> Option<(u64, u64, Address)> {
-        let living = self.shard.objects.iter().filter(|(_, object)| !object.counters.is_destroyed);
-        living
-            .flat_map(|(at, object)| {
-                object.scheduled.iter().map(|(number, call)| (call.time, *number, *at))
-            })
-            .min()
+        let outcome = self.handle(object, object, call.method, &call.arguments);
+        if let Some(again) = self.shard().object(&object).scheduled.get_mut(&number) {
+            again.failures = if outcome.is_err() { again.failures + 1 } else { 0 };
+            let pause =
+                again.every.saturating_mul(2u64.saturating_pow(again.failures.saturating_sub(1)));
+            again.time = now.saturating_add(pause.min(BACK_OFF_MS_MAX).max(again.every));
+        }
+        outcome.map(drop)
     }
 }
 

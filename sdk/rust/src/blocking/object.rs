@@ -53,6 +53,19 @@ impl SharedObject {
         SharedObject(self.0.with_id(id))
     }
 
+    /// Returns a copy of this client whose calls the signer's own gas pays for.
+    #[must_use]
+    pub fn with_own_gas(&self) -> SharedObject {
+        SharedObject(self.0.with_own_gas())
+    }
+
+    /// Returns a copy of this client whose calls also wait for the messages that they cause. See
+    /// [`crate::SharedObject::waiting_for_messages`].
+    #[must_use]
+    pub fn waiting_for_messages(&self) -> SharedObject {
+        SharedObject(self.0.waiting_for_messages())
+    }
+
     /// Prepares a call of a method that only reads.
     pub fn ask<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Answer<T> {
         Answer(self.0.ask(method, arguments))

@@ -44,12 +44,8 @@ pub const STORED_PART_BYTES: u64 = KEY_PART_BYTES as u64 * 3 / 2 + 1_000;
 /// How far ahead a transfer may expire, in milliseconds.
 const LIFETIME_MS_MAX: u64 = 60 * 60_000;
 
-/// The ids of the methods that handle the registry's replies to purchases.
-const BOUGHT_GAS: u32 = 6;
-const BOUGHT_STORAGE: u32 = 7;
-
-/// The id of the registry's getter for an object's capacity and the price of storage.
-const STORAGE: u32 = 17;
+/// The registry's getter for an object's capacity and the price of storage.
+const STORAGE: Handle<(), (Address,), (u64, u64)> = Handle::with_id(17);
 
 /// The pool buys gas once it has collected the gas fees of this many spends.
 pub const SPENDS_PER_PURCHASE: u64 = 16;
@@ -251,7 +247,7 @@ impl Pool {
     /// Books `bytes` of storage, or fails if the pool has no room for them. Returns the current
     /// price of a unit of storage, or 0 if none is for sale.
     fn book(&mut self, bytes: u64) -> Result<u64> {
-        let (capacity, unit_price): (u64, u64) = call(registry(), STORAGE, (object(),))?;
+        let (capacity, unit_price) = call(registry(), STORAGE, (object(),))?;
         self.head.booked_bytes += bytes;
         // While a purchase is under way, keep room for one more entry. If that purchase fails, it
         // takes a new entry to start the next one.
@@ -292,7 +288,7 @@ impl Pool {
         let offer =
             balance().saturating_sub(self.head.shielded + self.head.for_gas).saturating_sub(fee());
         if unit_price > 0 && offer >= unit_price && !self.is_buying_storage {
-            buy_storage(offer).then(BOUGHT_STORAGE, ());
+            buy_storage(offer).then(Self::BOUGHT_STORAGE, ());
             self.count_payment();
             self.is_buying_storage = true;
         }
@@ -302,7 +298,7 @@ impl Pool {
     fn top_up_gas(&mut self) {
         let least = gas_fee(fee()).saturating_mul(SPENDS_PER_PURCHASE).max(1);
         if self.head.for_gas >= least && !self.is_buying_gas {
-            buy_gas(std::mem::take(&mut self.head.for_gas) - fee()).then(BOUGHT_GAS, ());
+            buy_gas(std::mem::take(&mut self.head.for_gas) - fee()).then(Self::BOUGHT_GAS, ());
             self.count_payment();
             self.is_buying_gas = true;
         }

@@ -88,7 +88,7 @@ fn program() -> Vec<u8> {
 }
 
 impl Market {
-    fn buy_gas(&mut self, holder: Address, gas: u64) {
+    pub(super) fn buy_gas(&mut self, holder: Address, gas: u64) {
         self.bring(
             self.world.live.registry,
             PRICES.price_of_gas(gas).unwrap().0,
@@ -98,7 +98,7 @@ impl Market {
         (0..2).for_each(|_| _ = self.step());
     }
 
-    fn left(&self, holder: Address) -> u64 {
+    pub(super) fn left(&self, holder: Address) -> u64 {
         self.world.live.gas(&holder).balance
     }
 
@@ -127,7 +127,7 @@ impl Market {
     }
 
     /// Runs entries of tasks until there are none for a minute. Returns how many there were.
-    fn until_idle(&mut self) -> usize {
+    pub(super) fn until_idle(&mut self) -> usize {
         // Messages that answer each other last longest. Each pays its postage, and takes an entry
         // to be delivered and one to run.
         let gas = PRICES.gas_for(self.world.live.balance(&self.world.live.registry)).unwrap();
@@ -148,7 +148,7 @@ impl Market {
 }
 
 /// Two objects of Ann's without gas. Her key has some.
-fn market() -> (Market, [Address; 2]) {
+pub(super) fn market() -> (Market, [Address; 2]) {
     let mut market = Market::new(Some(PRICES));
     market.world.endowed = None;
     market.fund(key(ANN), 40);
@@ -402,7 +402,7 @@ fn messages_that_cause_messages_end_with_the_gas() {
     assert!(market.until_idle() > 100);
     assert!(
         [one, two].iter().all(
-            |object| market.left(*object) >= CALL_GAS && market.world.live.pending(object) == 0
+            |object| market.left(*object) < CALL_GAS && market.world.live.pending(object) == 0
         )
     );
 }
@@ -474,6 +474,21 @@ fn a_caller_who_pays_for_creating_and_destroying_a_child_costs_the_sponsor_nothi
 }
 
 #[test]
+fn the_gas_of_a_sealed_child_goes_to_its_buyer() {
+    let (mut market, [lobby, _]) = market();
+    market.fund(lobby, 9);
+    market.buy_gas(lobby, LEAST_GAS);
+    let child = Address(market.call(ANN, lobby, SPAWN, &NONE).unwrap().try_into().unwrap());
+    market.fund(child, 8);
+    market.registry(ANN, RegistryMethod::Seal, &(bytes(&child.0),)).unwrap();
+    market.registry(ANN, RegistryMethod::HandOver, &(bytes(&child.0), bytes(&key(CAT).0))).unwrap();
+    market.buy_gas(child, 4 * CALL_GAS);
+    market.call(CAT, child, DESTROY, &NONE).unwrap();
+    market.until_idle();
+    assert!(market.left(key(CAT)) > 3 * CALL_GAS);
+}
+
+#[test]
 fn an_upgrade_to_the_same_program_does_not_change_who_pays_for_it() {
     let (mut market, _) = market();
     let done =
@@ -542,38 +557,22 @@ proptest! {
     }
 }
 
-/// The programs are `sdk/examples/token` and `exchange`.
 #[test]
-fn a_swap_declares_enough_gas_for_objects_that_have_none() {
-    let (mut market, _) = market();
-    market.fund(key(ANN), 120);
-    let [token, exchange] =
-        ["token", "exchange"].map(|name| market.world.publish(&module(name)).unwrap());
-    let mut create = |program: Digest, arguments: Vec<u8>| {
-        let answer = market
-            .registry(ANN, RegistryMethod::Create, &(bytes(&program.0), bytes(&arguments)))
-            .unwrap();
-        let object = Address(answer[2..].try_into().unwrap());
-        market.fund(object, 4);
-        object
-    };
-    let [gold, silver] = [(); 2].map(|()| create(token, cbor(&("token", 1_000_000))));
-    let exchange = create(exchange, cbor(&(bytes(&gold.0), bytes(&silver.0))));
-    market.world.payer = Payer::Caller;
-    market.buy_gas(key(BOB), LEAST_GAS);
-    market.call(ANN, gold, 3, &(bytes(&key(BOB).0), 1_000)).unwrap();
-    let offer = |market: &mut Market, caller, token, amount: u64, memo: &str| {
-        market.call(caller, token, 4, &(bytes(&exchange.0), amount, memo)).unwrap();
-        market.until_idle();
-    };
-    offer(&mut market, ANN, gold, 10_000, "reserve");
-    offer(&mut market, ANN, silver, 10_000, "reserve");
-    // In the dearest swap, both the exchange and the silver have to put their padding back.
-    offer(&mut market, ANN, silver, 1, "refused");
-    market
-        .world
-        .live
-        .apply([(crate::objects::state::full_key(&exchange, b"spare\0").into(), None)].into());
-    offer(&mut market, BOB, gold, 1_000, "900");
-    assert_eq!(market.world.read::<u64>(silver, 2, &(bytes(&key(BOB).0),)), 906);
+fn guests_can_use_all_the_gas_of_an_object_without_members() {
+    let (mut market, [lobby, _]) = market();
+    market.fund(lobby, 9);
+    market.buy_gas(lobby, 4 * CALL_GAS);
+    market.set_rates(ANN, lobby, 1 << 40, 1 << 40);
+    let reserve = |market: &Market| market.world.live.reserve(&lobby);
+    market.name(lobby, INVITE, key(BOB));
+    assert_eq!(reserve(&market), 2 * CALL_GAS);
+    market.name(lobby, DISMISS, key(BOB));
+    let child = Address(market.call(ANN, lobby, SPAWN, &NONE).unwrap().try_into().unwrap());
+    while market.offer_call(CAT, lobby, BURN, &NONE).is_some() {}
+    assert!(market.left(lobby) < CALL_GAS && reserve(&market) == 0);
+
+    // The members of a child use its ancestor's gas too.
+    market.buy_gas(lobby, 4 * CALL_GAS);
+    market.name(child, INVITE, key(BOB));
+    assert_eq!(reserve(&market), 2 * CALL_GAS);
 }

@@ -246,6 +246,41 @@ fn a_balance_in_transit_reaches_the_buyer_of_the_owning_object() {
 }
 
 #[test]
+fn the_buyer_of_an_object_inherits_from_all_that_it_owns_in_any_order_of_their_ends() {
+    for order in [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
+        let (mut market, top) = opened(Some(PRICES), "");
+        let [middle, bottom] = [(); 2].map(|()| market.create(ANN, &lobby("")).unwrap());
+        for (given, to) in [(bottom, middle), (middle, top), (top, key(BOB))] {
+            market.fund(given, 8);
+            let hand_over = (bytes(&given.0), bytes(&to.0));
+            market.registry(ANN, RegistryMethod::HandOver, &hand_over).unwrap();
+        }
+        market.bring(bottom, 3, "", 1);
+        market.work();
+        market.paid.clear();
+        for ending in order.map(|place| [top, middle, bottom][place]) {
+            market.call(BOB, ending, CLOSE, &NONE).unwrap();
+            market.work();
+            market.settle();
+        }
+        market.paid.retain(|(payee, _)| !payee.is_object());
+        assert_eq!(market.paid, [(key(BOB), 3)], "{order:?}");
+        assert_eq!(market.world.live.units(&key(BOB)), 24, "{order:?}");
+    }
+}
+
+#[test]
+fn objects_cannot_own_each_other() {
+    let (mut market, one) = opened(None, "");
+    let other = market.create(ANN, &lobby("")).unwrap();
+    let mut hand_over = |given: Address, to: Address| {
+        market.registry(ANN, RegistryMethod::HandOver, &(bytes(&given.0), bytes(&to.0)))
+    };
+    hand_over(one, other).unwrap();
+    assert!(hand_over(other, one).unwrap_err().text.contains("cannot own itself"));
+}
+
+#[test]
 fn a_destroyed_object_leaves_no_money_and_no_row() {
     for prices in [Some(PRICES), None] {
         let (mut market, object) = opened(prices, &[REMEMBER, &EACH_SECOND.repeat(70)].concat());

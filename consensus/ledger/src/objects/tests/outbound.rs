@@ -210,7 +210,7 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
         (&all[..8], ""),
         (&[all[0], all[0]], "reentrant"),
         (&[all[0], all[1], all[2], all[1]], "reentrant"),
-        (&[all[0], (PAYER, 0)], "other_family"),
+        (&[all[0], (PAYER, 0)], "unknown_object"),
         (&[all[0], (super::quotas::key(ANN), 0)], "unknown_object"),
         (&[all[0], (world.live.registry, 0)], "not_allowed"),
     ] {

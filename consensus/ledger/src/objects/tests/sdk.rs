@@ -15,6 +15,7 @@ const NONE: [u8; 0] = [];
 fn unit_tests_have_the_prices_and_limits_of_the_network() {
     assert_eq!(limits::FUEL_MAX, MAX_FUEL);
     assert_eq!(limits::MESSAGE_GAS, smt_types::gas::MESSAGE_GAS);
+    assert_eq!(limits::REPLY_GAS, smt_types::gas::REPLY_GAS);
     assert_eq!(limits::FEE_GAS, smt_types::gas::FEE_GAS);
     assert_eq!(limits::DECLARED_GAS, smt_types::gas::DECLARED_GAS);
     assert_eq!(limits::CALL_FUEL, call::CALL_FUEL);
