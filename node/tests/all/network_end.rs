@@ -22,15 +22,16 @@ fn the_closing_headers_of_an_ended_network_are_proven() {
 fn real_prover_proves_the_closing_headers_of_an_ended_network() {
     let circuits = std::env::var("SMT_CIRCUITS").expect("SMT_CIRCUITS names the compiled circuits");
     prove_the_end(|_, url| {
+        // The first proof covers only the genesis headers.
         let mut prover =
-            Process::spawn(smt(&["prove", "--count", "1", "--rpc", url, "--circuits", &circuits]));
+            Process::spawn(smt(&["prove", "--count", "2", "--rpc", url, "--circuits", &circuits]));
         let ended = prover.wait(10 * LONG);
         assert!(ended.is_ok_and(|status| status.success()), "{}", prover.errors());
     });
 }
 
-/// Pays across shards and ends all of them. Then `prove` makes one proof through the endpoint at
-/// this URL, and a light client has to find the payee's last balance under it.
+/// Pays across shards and ends all of them. Then `prove` proves them through the endpoint at this
+/// URL, and a light client has to find the payee's last balance under it.
 fn prove_the_end(prove: impl FnOnce(&Prover, &str)) {
     let _turn = turn();
     let home = Home::made("3", 4, SEED, 1_000, "");
