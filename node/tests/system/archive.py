@@ -526,7 +526,10 @@ def audit(net, load, chance, balances, indexed):
             net.smt("receipt", "verify", row["id"], "--genesis", "all/genesis.bin", "--json")
         )
         assert proven["id"] == row["id"]
-        assert proven.get("recorded_at") == row["time"] or proven["recorded_before"] > row["time"]
+        # A payment has the time of its cut, whereas an operation has run before that.
+        recorded = proven.get("recorded_at") or proven["recorded_before"]
+        is_exact = "recorded_at" in proven and "ordinal" not in proven
+        assert recorded == row["time"] if is_exact else recorded >= row["time"], (proven, row)
     check(True, "sampled receipts verify")
     check_incomplete_archives(net)
     check_interruptions(net)
