@@ -53,6 +53,7 @@ DOMAINS = {
     "Operation": "operation",
     "Record": "history record",
     "RequestLane": "request lane",
+    "WalletRequest": "wallet request",
     "Arguments": "arguments",
     "Verdict": "verdict",
     "EntryItem": "log item",
@@ -82,7 +83,7 @@ def context(text, date="2026-11-20"):
 def context_of(domain):
     if domain == "Login":
         return context(DOMAINS[domain], "2026-12-28")
-    if domain in ("RequestLane", "Arguments", "Verdict"):
+    if domain in ("RequestLane", "WalletRequest", "Arguments", "Verdict"):
         return context(DOMAINS[domain], "2027-01-03")
     if domain == "Record":
         return context(DOMAINS[domain], "2026-12-30")

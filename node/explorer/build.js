@@ -1,4 +1,4 @@
-// Builds dist/explorer.js and dist/explorer.css. With --check it only verifies that dist is what
+// Builds the scripts and styles of the explorer and the wallet in dist. With --check it only verifies that dist is what
 // the sources give.
 import { readFileSync, writeFileSync } from "node:fs";
 import { build } from "esbuild";
@@ -17,18 +17,23 @@ const options = {
   metafile: true,
   legalComments: "none",
 };
-const built = await build({
-  entryPoints: ["src/app.tsx"],
-  outdir: "dist",
-  loader: { ".woff2": "dataurl" },
-  absWorkingDir: import.meta.dirname,
-  ...options,
-});
-const styles = built.outputFiles.find(({ path }) => path.endsWith(".css")).text;
-const files = {
-  "dist/explorer.js": withNotices(built),
-  "dist/explorer.css": `${styles}/*! The licences of these styles and fonts are at the end of explorer.js. */\n`,
-};
+const files = {};
+for (const [name, entry] of Object.entries({
+  explorer: "src/app.tsx",
+  wallet: "src/wallet/app.tsx",
+})) {
+  const built = await build({
+    entryPoints: [entry],
+    outdir: "dist",
+    loader: { ".woff2": "dataurl" },
+    absWorkingDir: import.meta.dirname,
+    ...options,
+  });
+  const styles = built.outputFiles.find(({ path }) => path.endsWith(".css")).text;
+  const notice = `/*! The licences of these styles and fonts are at the end of ${name}.js. */\n`;
+  files[`dist/${name}.js`] = withNotices(built);
+  files[`dist/${name}.css`] = styles + notice;
+}
 
 function fail(message) {
   console.error(message);

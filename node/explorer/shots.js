@@ -36,7 +36,7 @@ async function shootAll(tab, views) {
 }
 
 async function forReview(tab, url) {
-  await shootAll(tab, { empty: "#/", "empty-wallet": "#/wallet" });
+  await shootAll(tab, { empty: "#/" });
   const links = await startTraffic(tab, url);
   const shard = await tab.locator(".cell").first().getAttribute("href");
   const sections = ["payments", "objects", "triangle", "operators", "replicas", "proof"].map(
@@ -46,7 +46,7 @@ async function forReview(tab, url) {
     ...links,
     shard,
     ...Object.fromEntries(sections),
-    wallet: "#/wallet/dev0",
+    wallet: "#/wallet",
     network: "#/",
   });
 }
@@ -58,7 +58,7 @@ async function forBook(tab, url) {
   await tab.waitForTimeout(80_000);
   for (const [name, link, height] of [
     ["network", "#/", 1150],
-    ["payment", payment, 800],
+    ["payment", `${payment}/checks`, 800],
   ]) {
     await tab.setViewportSize({ width: 1280, height });
     await show(tab, link);

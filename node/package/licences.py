@@ -14,7 +14,11 @@ ROOT = Path(__file__).resolve().parents[2]
 TARGETS = ["x86_64-unknown-linux-gnu", "aarch64-unknown-linux-gnu"]
 # The program embeds these. sdk/typescript/notices.js has appended the licence of each package in
 # them.
-BUNDLES = ["node/explorer/dist/explorer.js", "sdk/typescript/dist/smt-client.js"]
+BUNDLES = [
+    "node/explorer/dist/explorer.js",
+    "node/explorer/dist/wallet.js",
+    "sdk/typescript/dist/smt-client.js",
+]
 HEAD = """\
 smt-node and smt-bench are under MIT OR Apache-2.0, and are built from the libraries below. Their unchanged sources are on crates.io and
 npmjs.com.

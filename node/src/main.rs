@@ -19,7 +19,7 @@ use smt_node::init::InitCommand;
 use smt_node::join::JoinCommand;
 use smt_node::light::LightCommand;
 use smt_node::network::NetworkCommand;
-use smt_node::object::{ObjectCommand, POOL_STEPS};
+use smt_node::object::{OBJECT_STEPS, ObjectCommand};
 use smt_node::prove::ProveCommand;
 use smt_node::reference::ReferenceCommand;
 use smt_node::run::{RunCommand, RunSettings};
@@ -170,9 +170,9 @@ fn main() -> ExitCode {
         Command::Light(light) => with_logging(log, || light.run()),
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
-        // Creating the shielded pool needs the `object` commands, which import the wallet's module.
-        // Passing the function in avoids an import cycle.
-        Command::Wallet(wallet) => with_logging(log, || wallet.run(POOL_STEPS)),
+        // Some steps need the `object` commands, which import the wallet's module. Passing them in
+        // avoids an import cycle.
+        Command::Wallet(wallet) => with_logging(log, || wallet.run(OBJECT_STEPS)),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::Network(network) => with_logging(log, || network.run()),
         Command::Explorer(explorer) => exit_code(explorer.run().map(|()| ExitCode::SUCCESS)),

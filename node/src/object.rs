@@ -9,12 +9,13 @@
 //! | `program` | verifies an object's program and description against a signed state |
 //! | `operate` | the key that signs, and its calls through `smt-client` |
 //! | `call` | lists, reads and calls an object's methods |
+//! | `requested` | the call in a request that `wallet send` is given |
 //! | `trace` | waits for the messages of a call |
 //! | `assets` | the names and amounts of tokens and inscriptions |
 //! | `template` | the SDK and the client libraries, as files to copy |
 //! | `new` | the folder of a new program |
 //! | `build`, `files` | compiles a program to a module; paths in written files |
-//! | `registry` | calls the registry; asks the user |
+//! | `registry` | calls the registry |
 //! | `purchase`, `storage` | buys storage and gas; `show`, `fund`, `release` and `remove` |
 //! | `gas` | what is left of an object's gas and what its methods cost; `rates` |
 //! | `ownership`, `replies` | `hand-over`; failed replies and `retry` |
@@ -45,6 +46,7 @@ mod publish;
 mod purchase;
 mod registry;
 mod replies;
+mod requested;
 mod session;
 mod shard;
 mod storage;
@@ -52,9 +54,9 @@ mod template;
 mod trace;
 
 pub use cli::ObjectCommand;
-pub use pool::POOL_STEPS;
 
 use crate::wallet::cli::Common;
+use crate::wallet::commands::ObjectSteps;
 use build::compile_program;
 use cli::{Action, Build, Signer};
 use operate::Signing;
@@ -65,6 +67,14 @@ use smt_ledger::objects::program_hash;
 use smt_wallet::names::NetworkName;
 use std::io::Read as _;
 use std::process::ExitCode;
+
+/// The functions of this module that the wallet's commands use.
+pub const OBJECT_STEPS: ObjectSteps = ObjectSteps {
+    call: requested::call,
+    holding: assets::holding,
+    create_pool: pool::create_pool,
+    buy_gas: pool::buy_gas,
+};
 
 impl ObjectCommand {
     /// Runs the command and prints its outcome. This blocks, so do not call it from async code.

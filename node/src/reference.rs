@@ -60,8 +60,11 @@ fn commands(program: Command) -> String {
         .show_footer(false);
     let page = clap_markdown::help_markdown_command_custom(&with_variables(program), &options);
     // Turn headings such as "Options" into plain text, so that they do not crowd the page's
-    // outline. Also correct a flag's syntax, because `clap_markdown` ignores `require_equals`.
-    page.replace("###### ", "").replace("--exact-ports <BOOL>", "--exact-ports[=<BOOL>]")
+    // outline. Also correct a flag's syntax, because `clap_markdown` ignores `require_equals`,
+    // and a usage that is written by hand, in front of which it repeats the parent command.
+    page.replace("###### ", "")
+        .replace("--exact-ports <BOOL>", "--exact-ports[=<BOOL>]")
+        .replace("smt-node wallet smt-node ", "smt-node ")
 }
 
 /// Adds each option's environment variable to its help, because the generators leave it out.

@@ -11,6 +11,7 @@
 #               CLIENT_PYTHON and PYTHONPATH
 #   node        Node 20 and npm
 #   chromium    a browser
+#   caddy       a web server with TLS
 #   prometheus  Prometheus and promtool
 #   linter      shellcheck, for the shell scripts
 
@@ -44,6 +45,7 @@ provide() {
   if wants chromium && ! has chromium && ! has chromium-browser && ! has google-chrome; then
     packages+=(chromium)
   fi
+  if wants caddy && ! has caddy; then packages+=(caddy); fi
   if wants prometheus && ! { has prometheus && has promtool; }; then packages+=(prometheus); fi
   if wants linter && ! has shellcheck; then packages+=(shellcheck); fi
   if wants node && ! has_node && ! has micromamba && apt_has_node; then packages+=(nodejs npm); fi

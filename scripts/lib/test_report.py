@@ -159,6 +159,6 @@ def test_all_missing_packages_are_named_in_one_command_before_any_stage_runs(che
     )
     assert code == 1 and not any(line.startswith("==") for line in lines)
     assert any(
-        command in line and "build-essential" in line and "chromium shellcheck" in line
+        command in line and "build-essential" in line and "chromium caddy shellcheck" in line
         for line in lines
     )

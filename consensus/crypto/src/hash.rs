@@ -184,6 +184,8 @@ domains! {
     Record = "smt 2026-12-30 history record";
     /// A request id. The first bytes of the hash are the lane of the call with that id.
     RequestLane = "smt 2027-01-03 request lane";
+    /// The id and the terms of a request to a wallet. The hash goes into the id that is signed.
+    WalletRequest = "smt 2027-01-03 wallet request";
     /// The arguments of a call, as a verdict names them.
     Arguments = "smt 2027-01-03 arguments";
     /// A finding of what became of a call. Replicas sign the hash for a verdict.

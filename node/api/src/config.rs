@@ -68,8 +68,8 @@ pub struct RpcConfig {
     /// do not come from web pages. `*` lets every web page call the endpoint, which is suitable if
     /// the endpoint is public anyway.
     pub allowed_origins: Vec<String>,
-    /// Whether every web page that comes from this machine may use the endpoint. For development
-    /// networks.
+    /// Whether every web page that comes from this machine may use the endpoint, which then also
+    /// serves the wallet at `wallet.localhost`. For development networks.
     pub local_pages: bool,
 }
 

@@ -10,7 +10,7 @@
 use serde_json::{Map, Value, json};
 use std::cell::Cell;
 use std::fmt;
-use std::io::{self, Write};
+use std::io::{self, IsTerminal as _, Write};
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -223,6 +223,28 @@ pub fn ask(question: &str) -> io::Result<String> {
     write!(io::stderr(), "{} ", escaped(question))?;
     let mut answer = String::new();
     io::stdin().read_line(&mut answer).map(|_| answer)
+}
+
+/// Asks `question` on the terminal, unless `yes` is set.
+///
+/// # Errors
+/// The user does not agree, or there is no terminal.
+pub fn confirm(question: &str, yes: bool) -> Result<(), Failure> {
+    if yes {
+        return Ok(());
+    }
+    if !io::stdin().is_terminal() {
+        return Err(Failure::text(Exit::Usage, "usage", "there is no terminal to ask: add --yes"));
+    }
+    let answer = ask(&format!("{question} [y/N]"));
+    let answer =
+        answer.map_err(|error| Failure::text(Exit::Failed, "terminal", error.to_string()))?;
+    let is_confirmed = ["y", "yes"].contains(&answer.trim().to_lowercase().as_str());
+    if is_confirmed {
+        Ok(())
+    } else {
+        Err(Failure::text(Exit::Failed, "not_confirmed", "nothing was changed"))
+    }
 }
 
 /// Overwrites the terminal's current line on standard error, to report progress. An empty text

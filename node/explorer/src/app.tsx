@@ -70,11 +70,11 @@ function View({
     case "replicas":
       return <ReplicasPage info={info} />;
     case "payment":
-      return <PaymentPage id={subject} />;
+      return <PaymentPage id={subject} showsChecks={rest[0] === "checks"} />;
     case "account":
       return <AccountPage address={subject} info={info} />;
     case "wallet":
-      return <WalletPage name={subject} info={info} />;
+      return <WalletPage info={info} />;
     case "object":
       // The workbench is the view in which the user reads an object's state and calls its methods.
       return <Workbench address={subject} operation={rest[0]} node={info} />;

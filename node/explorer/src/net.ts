@@ -32,7 +32,10 @@ export function endpointOf(text: string): string | undefined {
  */
 export const usualEndpoint =
   endpointOf(preset("smt-endpoint") ?? "") ?? new URL("./", location.href).href;
-const linked = new URLSearchParams(location.search).get("endpoint");
+// A link must not choose the wallet's endpoint, which learns the user's address.
+const linked = preset("smt-fixed-endpoint")
+  ? null
+  : new URLSearchParams(location.search).get("endpoint");
 export const endpoint = endpointOf(linked ?? "") ?? usualEndpoint;
 /** Whether the link has an `endpoint` parameter that is invalid, and was therefore ignored. */
 export const badEndpoint = linked !== null && !endpointOf(linked);

@@ -28,4 +28,13 @@ export { hasViewingKey, href, useRoute } from "./ui/route.js";
 export { Badge, Empty, Loading, Meter, Notice, Reported, type Tone, Trouble } from "./ui/states.js";
 export { type Column, Table } from "./ui/table.js";
 export { Ago, Duration, Time, useNow } from "./ui/time.js";
-export { Address, Amount, Foreign, Id, Money, NetworkContext, useCurrency } from "./ui/values.js";
+export {
+  Address,
+  Amount,
+  Foreign,
+  Id,
+  LinksContext,
+  Money,
+  NetworkContext,
+  useCurrency,
+} from "./ui/values.js";

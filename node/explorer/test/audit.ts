@@ -30,7 +30,10 @@ function faultsOfValues(): string[] {
       faults.push(`cut off: ${value.textContent}`);
   }
   for (const amount of document.querySelectorAll("data")) {
-    if (amount.textContent!.replace(/\D/g, "") !== amount.value.replace(/\D/g, ""))
+    // An amount in a currency has zeros before its fraction, and none after it.
+    const ignored = /[a-z]$/i.test(amount.textContent!) ? /^0+|0+$/g : /$^/;
+    const digits = (text: string) => text.replace(/\D/g, "").replace(ignored, "");
+    if (digits(amount.textContent!) !== digits(amount.value))
       faults.push(`digits are missing: ${amount.value}`);
   }
   const texts = document.createTreeWalker(document.querySelector("main")!, NodeFilter.SHOW_TEXT);

@@ -8,8 +8,8 @@ import { type Page } from "playwright-core";
 import { addressBytes, addressText, Key } from "../../../sdk/typescript/src/index.js";
 import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { caughtUp, command, skip } from "../../../sdk/typescript/test/dev.js";
-import { call, folder, run, runFirst, underPath } from "./nodes.js";
-import { open, openWallet, says } from "./tab.js";
+import { call, folder, run, runFirst, underPath, payer } from "./nodes.js";
+import { open, openChecks, says } from "./tab.js";
 
 interface Running {
   node: ChildProcess;
@@ -69,23 +69,21 @@ async function showsHarmlessly(tab: Page) {
 }
 
 test(
-  "a key is made, gets money and pays another shard, and the page shows the way",
+  "the page shows the way of a payment to another shard",
   { skip: skip || skipBrowser },
   async () => {
     const [first] = replicas.values();
     await open(first!.rpc, async (tab) => {
       await tab.waitForSelector('svg [aria-label^="Shard 2: working"]');
       await says(tab, "3 of 3 shards working");
-      await openWallet(tab);
-      const own = (await tab.textContent("#address"))!;
+      const { address: own, pay } = await payer(first!.rpc);
 
       const payees = Array.from({ length: 20 }, () => Key.make().address("smtdev"));
       const payee = payees.find((payee) => shardOf(payee) !== shardOf(own))!;
-      await tab.fill("[name=payee]", payee);
-      await tab.fill("[name=amount]", "250");
-      await tab.fill("[name=memo]", HOSTILE);
-      await tab.click("form button:text-is('Pay')");
-      await tab.click("text=See its way");
+      await tab.goto(`${first!.rpc}#/payment/${await pay(payee, 250n, HOSTILE)}`);
+      await says(tab, "Paid, and final.");
+      await showsHarmlessly(tab);
+      await openChecks(tab);
       await tab.waitForFunction(() =>
         [...document.querySelectorAll(".steps .done b")].some(
           (step) => step.textContent === "credited",

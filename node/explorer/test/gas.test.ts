@@ -20,7 +20,7 @@ import {
 } from "../src/gas.js";
 import { audit } from "./audit.js";
 import { call, folder } from "./nodes.js";
-import { open, says } from "./tab.js";
+import { open, openChecks, says } from "./tab.js";
 
 test("prices are rounded up, and the calls that are left are rounded down", () => {
   assert.deepEqual(
@@ -194,6 +194,7 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
       await tab.click("#caller a");
       await says(tab, /gas for smtdev1/);
       await tab.click("tr:has-text('gas for') a >> nth=0");
+      await openChecks(tab);
       await shows(tab, "outcome", "Ordergas for");
     }));
 

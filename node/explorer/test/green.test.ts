@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
-import { basename, extname, join } from "node:path";
+import { basename, dirname, extname, join } from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { build, type Plugin } from "esbuild";
@@ -97,7 +97,7 @@ async function prepare() {
         wait: "snapshotted",
       });
       return {
-        payment: { route: `payment/${paid.id}` },
+        payment: { route: `payment/${paid.id}/checks` },
         account: { route: `account/${paid.payer}` },
         object: { route: `object/${object}`, click: "#verify" },
       };
@@ -149,7 +149,6 @@ test(
             /anybody could forge/,
           ],
         },
-        { route: "wallet/dev0", green: [/750 verified/] },
         { ...net.one.object, green: [/^Owner/m, /^Program/m, /hello 0.*verified/] },
         { route: "shard/0/1", green: [/^Epoch 1 verified/m, /^State root/m] },
       ];
@@ -456,7 +455,7 @@ test("a proven payment has the proof's terms if the node withholds the receipt",
     const script = await scriptWith(/light\.ts$/, (source) =>
       source.replace("cache.get(name)", '(file[0] === "{" ? JSON.parse(file) : undefined)'),
     );
-    const id = basename(net.one.payment.route);
+    const id = basename(dirname(net.one.payment.route));
     const { payment } = await call(net.url, "smt_getTransaction", { id });
     const [payer, payee] = [payment.payer, payment.payee].map((address) =>
       Buffer.from(addressBytes(address)).toString("hex"),
@@ -533,7 +532,9 @@ test(
       const ask = async (method: string, params: object): Promise<Answer> =>
         results[method] ? { result: results[method] } : net.honest.ask(method, params);
       const { visit } = await replay(browser, { ask, pin: genesis.hash });
-      const views = [{ route: `payment/${verifyGenesis(genesis).verifyReceipt(receipt).id}` }];
+      const views = [
+        { route: `payment/${verifyGenesis(genesis).verifyReceipt(receipt).id}/checks` },
+      ];
       assert.match((await visit(views))[0]!.green.join(), /checked the receipt/);
       const shown = await visit(views, {
         'smt_getHandOvers {"shard":"0"}': { result: { hand_overs: seats.hand_overs } },

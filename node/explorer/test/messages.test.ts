@@ -3,21 +3,15 @@ import assert from "node:assert/strict";
 import { copyFileSync, rmSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { type Page } from "playwright-core";
-import { Key } from "../../../sdk/typescript/src/index.js";
 import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { command, launch, publish, skip, skipCompiler } from "../../../sdk/typescript/test/dev.js";
-import { call } from "./nodes.js";
-import { open, openWallet, pinGenesis, says } from "./tab.js";
+import { payer } from "./nodes.js";
+import { open, openChecks, pinGenesis, says } from "./tab.js";
 
 async function submit(tab: Page, name: string, values: Record<string, string> = {}) {
   for (const [field, value] of Object.entries(values))
     await tab.fill(`#input-${name}-${field}`, value);
   await tab.press(`#call-${name} button[type=submit]`, "Enter");
-}
-
-async function pay(tab: Page, values: { payee: string; amount: string; memo: string }) {
-  for (const [name, value] of Object.entries(values)) await tab.fill(`[name=${name}]`, value);
-  await tab.click("form button:text-is('Pay')");
 }
 
 const neverSaysPaid = async (tab: Page) =>
@@ -40,26 +34,6 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
   });
   after(() => network.node.kill());
 
-  test("the wallet counts in the currency of the genesis file, whatever else the node says", () =>
-    open(
-      url,
-      async (tab) => {
-        const payee = Key.make().address("smtdev");
-        await openWallet(tab);
-        await shows(tab, "balance", "1\u00a0000\u00a0GOLD");
-        await pay(tab, { payee, amount: "1.0005", memo: "" });
-        await says(tab, "at most 3 digits after the point");
-        await pay(tab, { payee, amount: "1.005", memo: "" });
-        await shows(tab, "balance", "998.995\u00a0GOLD");
-        assert.equal(
-          (await call(url, "smt_getAccount", { address: await tab.textContent("#address") }))
-            .balance,
-          "998995",
-        );
-      },
-      (message) => message.replace("GOLD:3", "LEAD:1"),
-    ));
-
   test("a payable method shows its answer or its refusal, and so do the payment's page and the history", () =>
     open(pageOf(relay), async (tab) => {
       await submit(tab, "buy", { item: "7", "-pay": "1.5" });
@@ -68,13 +42,19 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
         shows(tab, "answer-buy", "ticket 7"),
       ]);
       await tab.click("#call-buy .cost a");
+      await says(tab, /1.5\sGOLD.*Forbuy\(7\)Paid, and the object has accepted it/);
+      await openChecks(tab);
       await says(tab, /Callbuy\(7\).*Resultaccepted.*Answerticket 7/);
+      await tab.goBack();
       await tab.goBack();
 
       await submit(tab, "buy", { item: "8", "-pay": "2" });
       await shows(tab, "answer-buy", "wrong_price: item 8 has another price");
       await shows(tab, "operations", "message with 2\u00a0GOLD");
       await tab.click("#answer-buy a");
+      await says(tab, "Refused. The object has sent the money back.");
+      await neverSaysPaid(tab);
+      await openChecks(tab);
       await says(tab, /Callbuy\(8\).*Resultrefused.*wrong_price.*2\sGOLD is back with the payer/);
       await neverSaysPaid(tab);
       await tab.click(".facts div:has(dt:text-is('From')) a");
@@ -84,7 +64,7 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
       );
     }));
 
-  test("both pay forms wait for the outcome, and only the right receipt decides it", async () => {
+  test("the page and its form wait for the outcome, and only the right receipt decides it", async () => {
     let receipt: string | undefined;
     let lie = (message: string) => (
       (receipt ??= /"answer":"\w*","receipt":"(\w+)"/.exec(message)?.[1]),
@@ -94,13 +74,13 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
       url,
       async (tab) => {
         await pinGenesis(tab);
-        await openWallet(tab);
-        await pay(tab, { payee: relay, amount: "1", memo: "tip" });
+        const { pay } = await payer(url);
+        await tab.goto(`${url}#/payment/${await pay(relay, 1000n, "tip")}`);
         await says(tab, "Paid, and the object has accepted it");
-        await pay(tab, { payee: relay, amount: "1", memo: "bribe" });
-        await says(tab, /Not paid: the object has refused it.*only tips are welcome/);
+        const summary = `${url}#/payment/${await pay(relay, 1000n, "bribe")}`;
+        await tab.goto(`${summary}/checks`);
+        await says(tab, "only tips are welcome");
         await neverSaysPaid(tab);
-        await tab.click("text=See its way");
         await tab.waitForSelector("#outcome .claim:has-text('refused') .good");
 
         // The node passes off the accepted payment's outcome as that of the refused one.
@@ -113,6 +93,10 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
         await tab.reload();
         await shows(tab, "outcome", "The outcome from this node is FALSE");
         await neverSaysPaid(tab);
+        await tab.goto(summary);
+        await shows(tab, "summary", "The outcome from this node is FALSE");
+        await neverSaysPaid(tab);
+        await openChecks(tab);
 
         lie = (message) =>
           message.replace(

@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
+import { WebSocket } from "ws";
+import { Connection, Key, Wallet } from "../../../sdk/typescript/src/index.js";
 import { command, launchReplica, proxy } from "../../../sdk/typescript/test/dev.js";
 
 export const folder = mkdtempSync(join(tmpdir(), "smt-explorer-"));
@@ -42,4 +44,17 @@ export async function call(url: string, method: string, params = {}) {
     body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
   });
   return (await answer.json()).result;
+}
+
+/** Makes a key with money from a development network's faucet. `pay` returns a payment's hash. */
+export async function payer(url: string) {
+  const key = Key.make();
+  const withWallet = async <T>(use: (wallet: Wallet) => Promise<T>) => {
+    const connection = new Connection(url, { WebSocket });
+    return use(new Wallet(connection, key)).finally(() => connection.close());
+  };
+  await withWallet((wallet) => wallet.faucet());
+  const pay = async (payee: string, amount: bigint, memo = "") =>
+    (await withWallet((wallet) => wallet.pay(payee, amount, { memo, wait: "final" }))).id;
+  return { address: key.address("smtdev"), pay };
 }

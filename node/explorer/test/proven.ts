@@ -1,4 +1,4 @@
-// Money from the wallet to the recursive proof, in the page and with the real prover.
+// Money from its payer to the recursive proof, in the page and with the real prover.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,9 +17,9 @@ import {
   skip,
   skipCompiler,
 } from "../../../sdk/typescript/test/dev.js";
-import { call } from "./nodes.js";
+import { call, payer } from "./nodes.js";
 import { nodeAt, sweep } from "./sweep.js";
-import { open, openWallet, pinGenesis } from "./tab.js";
+import { open, pinGenesis } from "./tab.js";
 
 /** Only steps that wait for the prover get so long, so that a page which is stuck fails soon. */
 const FOR_A_PROOF = { timeout: 900_000 };
@@ -53,17 +53,15 @@ test(
     await open(network.urls[0]!, async (tab) => {
       tab.setDefaultTimeout(120_000);
       await pinGenesis(tab);
-      await openWallet(tab);
-      const player = (await tab.textContent("#address"))!;
+      const { address: player, pay: send } = await payer(network.urls[0]!);
       // The first shard has the lowest third of all addresses, and the last one the highest.
       const far = addressBytes(player)[0]! < 128 ? -1 : 0;
       const elsewhere = network.urls.at(far)!;
       const cup = await publish("tournament", elsewhere, ...owner, "--yes");
       const pay = async (payee: string, amount: string, outcome: string) => {
-        await tab.fill("[name=payee]", payee);
-        await tab.fill("[name=amount]", amount);
-        await tab.click("form button:text-is('Pay')");
-        await tab.locator("form", { hasText: outcome }).waitFor();
+        const id = await send(payee, BigInt(amount));
+        await tab.goto(`${network.urls[0]}#/payment/${id}/checks`);
+        await tab.locator("#outcome", { hasText: outcome }).waitFor();
       };
 
       // This program refuses the first amount, and runs out of fuel with the second. Its upgrade
@@ -79,7 +77,8 @@ test(
       assert.equal(fee, 1000n);
       await pay(trader, "4101", "on_request");
       await pay(trader, "4103", "out_of_fuel");
-      const earlier = (await tab.getAttribute("text=See its way", "href"))!;
+      const earlier = new URL(tab.url()).hash;
+      await tab.goto(`${network.urls[0]}#/account/${player}`);
       await tab.locator("tr", { hasText: /returned.*\+4\D103/ }).waitFor();
       assert.deepEqual(failures, ["on_request", "out_of_fuel"]);
       connection.close();
@@ -106,8 +105,7 @@ test(
         elsewhere,
         ...owner,
       );
-      await pay(cup, String(250n + fee), "the object has accepted it");
-      await tab.click("text=See its way");
+      await pay(cup, String(250n + fee), "Resultaccepted");
       await tab.locator(".steps .done", { hasText: "credited" }).waitFor();
       await tab.locator(".steps .done", { hasText: "proven" }).waitFor(FOR_A_PROOF);
       await tab

@@ -57,16 +57,6 @@ export async function open(
   });
 }
 
-/** Makes a key in the page of a node, with money from the faucet. */
-export async function openWallet(tab: Page) {
-  await tab.click("nav >> text=Wallet");
-  await tab.click("text=Make a key");
-  await tab.click("text=Get money from the faucet");
-  await tab.waitForFunction(
-    () => Number(document.querySelector<HTMLDataElement>("#balance data")?.value) > 0,
-  );
-}
-
 /** Pins the node's genesis, without which nothing is green. */
 export async function pinGenesis(tab: Page) {
   await tab.click("nav >> text=Proof");
@@ -75,4 +65,10 @@ export async function pinGenesis(tab: Page) {
 }
 
 export const says = (tab: Page, text: string | RegExp) =>
-  tab.locator("main", { hasText: text }).waitFor();
+  tab
+    .locator("main", { hasText: text })
+    .waitFor()
+    .catch(async () => assert.fail(`expected ${text}, not: ${await tab.textContent("main")}`));
+
+/** Opens the checks behind a payment's summary. */
+export const openChecks = (tab: Page) => tab.click("text=How this was checked");

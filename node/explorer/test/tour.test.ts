@@ -11,7 +11,7 @@ import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { launch, skip } from "../../../sdk/typescript/test/dev.js";
 import { audit } from "./audit.js";
 import { call } from "./nodes.js";
-import { open, pinGenesis, says } from "./tab.js";
+import { open, openChecks, pinGenesis, says } from "./tab.js";
 
 const options = { skip: skip || skipBrowser };
 let node: ChildProcess | undefined;
@@ -60,7 +60,10 @@ test(
 
       await tab.click("#newest-payments td a >> nth=0");
       await tab.waitForSelector("h1:text-is('Payment')");
+      await openChecks(tab);
       await tab.locator(".stat", { hasText: /Time to final.*\d\sm?s/ }).waitFor();
+      await tab.goBack();
+      await tab.waitForSelector("#summary");
       const { payment } = await call(url, "smt_getTransaction", {
         id: tab.url().split("/").at(-1),
       });
@@ -94,9 +97,9 @@ test("every view is accessible and cuts nothing off", options, async (context) =
     "shard/0": "Shard 0",
     wallet: "Wallet",
     proof: "Proof",
-    "wallet/dev0": "Wallet.*",
     nowhere: "Nothing is here",
     [`payment/${payment.id}`]: "Payment",
+    [`payment/${payment.id}/checks`]: "Payment",
     [`account/${payment.payer}`]: "Account",
     [`object/${room.object}`]: "Chat",
     [`program/${room.program}`]: "Program",
@@ -138,6 +141,7 @@ test(
         await tab.waitForURL(({ hash }) => hash === `#/${route}`);
       }
       await tab.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+      await openChecks(tab);
       // The page replaces the button once it has verified the receipt.
       await tab.click("dt:text-is('From') + dd [data-claim] .copy");
       await tab.waitForFunction(() => document.querySelector("[aria-label=Copied]"));
@@ -189,7 +193,7 @@ test(
           ["degraded", "unknown", "unknown"],
         );
         await says(tab, /smt-node join http:\S+ --genesis-hash [0-9a-f]{64}/);
-        await says(tab, "Use the faucet");
+        await says(tab, "Get a wallet and money");
         assert.doesNotMatch(await tab.innerText("main"), /sample traffic|Funded accounts|\u202e/);
         await audit(tab);
         await tab.click("text=See the evidence");
@@ -211,7 +215,9 @@ test(
 
 test("the node sends all files of the page in at most 600 KB", options, async (context) => {
   let bytes = 0;
-  for (const file of ["", ...readdirSync("dist").filter((file) => /\.(js|css|wasm)$/.test(file))]) {
+  // The wallet is another page, at another origin.
+  const files = readdirSync("dist").filter((file) => /^(?!wallet).*\.(js|css|wasm)$/.test(file));
+  for (const file of ["", ...files]) {
     const [response] = await once(
       get(new URL(file, url), { headers: { "accept-encoding": "gzip" } }),
       "response",

@@ -11,7 +11,7 @@ import { folder, runFirst } from "./nodes.js";
 import { open, says } from "./tab.js";
 
 test(
-  "on a network of value the page asks for no secrets",
+  "on a network of value the explorer asks for no secrets, and the node serves no wallet",
   { skip: skip || skipBrowser },
   async () => {
     const net = join(folder, "value");
@@ -36,8 +36,10 @@ test(
     rmSync(join(net, "network.toml"));
     const { node, rpc } = await runFirst(net, readdirSync(join(net, "keys"))[0]!);
     await open(`${rpc}#/wallet`, async (tab) => {
-      await says(tab, "This is a network of value");
-      assert.equal(await tab.locator("main :is(input, textarea, button)").count(), 0);
+      await says(tab, "get that address from the network's founders");
+      assert.equal(await tab.locator("main :is(input, textarea)").count(), 0);
+      const answer = await tab.goto(`http://wallet.localhost:${new URL(rpc).port}`);
+      assert.equal(answer!.status(), 403);
     });
     node.kill();
     await once(node, "exit");

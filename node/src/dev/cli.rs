@@ -21,6 +21,7 @@ use clap::Args;
 use figment::value::Value;
 use serde_json::json;
 use smt_base::output::{print, say};
+use smt_server::http::pages::WALLET_HOST;
 use smt_types::address::Hrp;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
@@ -325,7 +326,7 @@ impl DevCommand {
         if self.json {
             print_json(&network, &proofs)?
         } else {
-            print_human(&network, &endpoint, started, &proofs)?
+            print_human(&network, settings, &endpoint, started, &proofs)?
         }
         let mut poll = tokio::time::interval(Duration::from_millis(500));
         let failure = loop {
@@ -463,6 +464,7 @@ fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
 /// the endpoint `url`, so that they work whichever network is the wallet's default.
 fn print_human(
     network: &DevNetwork,
+    settings: &DevSettings,
     url: &str,
     started: Instant,
     proofs: &Proofs,
@@ -485,6 +487,10 @@ fn print_human(
         lines.push(format!("limits\n{}", explain(&genesis.limits, genesis.supply()?)));
     }
     lines.push(format!("in your browser: {url}"));
+    if settings.rpc.local_pages {
+        let port = url.rsplit(':').next().unwrap_or_default();
+        lines.push(format!("web wallet:      http://{WALLET_HOST}:{port}"));
+    }
     lines.push(format!(
         "to pay:\n  smt-node wallet send --from dev0 --to dev1 --amount 250 --rpc {url}"
     ));

@@ -54,6 +54,18 @@ pub(super) fn run(
     }
     let method = method(&object.description, name)?;
     let arguments = session.arguments(method, &flags.arguments).map_err(usage)?;
+    make(session, flags, (&object, method, arguments), key)
+}
+
+/// Calls a method whose `arguments` are already encoded. Unless the method only reads, the object's
+/// description must be verified.
+pub(super) fn make(
+    session: &Session,
+    flags: &Call,
+    (object, method, arguments): (&FoundObject, &Method, Vec<u8>),
+    key: impl Fn() -> Result<Signing, Failure>,
+) -> Result<Report, Failure> {
+    let (name, timeout) = (&method.name, Duration::from_secs(flags.timeout.into()));
     let follow = |report: Report, id, ordinal| {
         let query =
             TraceQuery { object: session.format_address(&object.address).into(), id, ordinal };
@@ -86,9 +98,9 @@ pub(super) fn run(
     }
     if method.kind == MethodKind::Getter {
         let answer = session.read_with_login(&flags.signer, |session| {
-            session.call_getter(&object, method, arguments.clone(), flags.confirmed)
+            session.call_getter(object, method, arguments.clone(), flags.confirmed)
         })?;
-        if let Some(amount) = assets::amount(session, &object, &method.name, &answer) {
+        if let Some(amount) = assets::amount(session, object, &method.name, &answer) {
             say(&format!("That is {amount}. The answer counts the token's smallest units:"));
         }
         return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
@@ -104,7 +116,7 @@ pub(super) fn run(
     }
     if flags.simulate {
         // A simulation does not check whether the object would pay, so warn if it might not.
-        let warning = if is_sponsored { gas::warning(session, &signer, &object)? } else { None };
+        let warning = if is_sponsored { gas::warning(session, &signer, object)? } else { None };
         return simulate(session, &signer, (method, call), warning);
     }
     let effect =

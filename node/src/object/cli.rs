@@ -389,7 +389,7 @@ pub struct Retry {
 }
 
 /// Flags of `object call`.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct Call {
     /// Address of the object (smtdev1…), or `table` or `registry`
     #[arg(value_name = "OBJECT")]

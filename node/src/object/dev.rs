@@ -189,6 +189,7 @@ fn site(
         say("note: pages do not get the endpoint's password. Log in there with your browser first");
     }
     let workbench = pages::standalone_page(
+        &pages::FILES,
         Some(session.remote.url()?.as_str()),
         pin,
         Some(&session.format_address(&object)),

@@ -16,7 +16,6 @@ use super::session::{Session, usage};
 use crate::wallet::choice::Choice;
 use crate::wallet::cli::Payer;
 use crate::wallet::cli::private::{CreatePool, Unshield};
-use crate::wallet::commands::PoolSteps;
 use smt_api::methods;
 use smt_api::schema::{Faucet, ReadMode, ReadObject, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::{Decimal, HexBytes};
@@ -33,12 +32,9 @@ use smt_types::Address;
 use smt_types::crypto::SecretKey;
 use std::path::Path;
 
-/// The functions of this module, for the wallet's commands.
-pub const POOL_STEPS: PoolSteps = PoolSteps { create: create_pool, buy_gas };
-
 /// Loads the key that `--gas-from` names, asks the user to confirm it, and buys the gas that it
 /// lacks in the pool's shard.
-fn buy_gas(
+pub(super) fn buy_gas(
     choice: &Choice,
     node: &Node,
     pool: &NetworkPool,
@@ -56,7 +52,7 @@ fn buy_gas(
 ///
 /// # Errors
 /// The file is not the key that the genesis names, or any error of `object publish`.
-fn create_pool(
+pub(super) fn create_pool(
     choice: &Choice,
     node: &Node,
     pool: &NetworkPool,

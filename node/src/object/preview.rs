@@ -10,13 +10,12 @@
 use super::entries::{is_value, within};
 use super::operate::CALL_TIMEOUT;
 use super::program::description_of;
-use super::registry::confirm;
 use super::session::{FoundObject, Session, usage};
 use smt_api::methods;
 use smt_api::schema::{ObjectStateQuery, StateEntry};
 use smt_api::values;
 use smt_api::wire::{AddressText, HexBytes};
-use smt_base::output::{Exit, Failure, lines, one_line, say};
+use smt_base::output::{Exit, Failure, confirm, lines, one_line, say};
 use smt_ledger::objects::{
     Description, Field, MAX_FUEL, UpgradePreview, preview_upgrade, row_cost,
 };

@@ -13,11 +13,11 @@
 //!   that size, the registry refunds the payment.
 
 use super::operate::{CALL_TIMEOUT, Signing, closed};
-use super::registry::{bytes, call, confirm};
+use super::registry::{bytes, call};
 use super::session::{Session, usage};
 use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
 use smt_api::error::ErrorKind;
-use smt_base::output::{Exit, Failure, Reported, say};
+use smt_base::output::{Exit, Failure, Reported, confirm, say};
 use smt_ledger::objects::{
     MAX_MEMO_UNITS, RegistryMethod, funding_memo, gas_memo, price_of, program_cost, units_for,
 };

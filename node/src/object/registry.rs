@@ -1,12 +1,11 @@
-//! Helpers for calling a shard's registry, and for asking the user before a call that cannot be
-//! undone. The registry is the built-in object that manages programs, objects, storage and gas.
+//! Helpers for calling a shard's registry. The registry is the built-in object that manages
+//! programs, objects, storage and gas.
 
 use super::operate::{Call, Signing};
 use super::session::{FoundObject, Session, usage};
-use smt_base::output::{Exit, Failure, ask};
+use smt_base::output::{Exit, Failure};
 use smt_ledger::objects::RegistryMethod;
 use smt_types::Address;
-use std::io::IsTerminal;
 
 /// How the message "Signing … with …" refers to registry calls.
 pub(super) const CALLS: &str = "calls of the registry";
@@ -72,24 +71,4 @@ pub(super) fn check_owner(
 /// Wraps bytes, such as a hash, an address or a part of a file, as a CBOR argument.
 pub(super) fn bytes(bytes: &[u8]) -> ciborium::Value {
     ciborium::Value::Bytes(bytes.to_vec())
-}
-
-/// Asks `question` on the terminal unless `yes` is set. Fails if the user does not agree, or if
-/// there is no terminal.
-pub(super) fn confirm(question: &str, yes: bool) -> Result<(), Failure> {
-    if yes {
-        return Ok(());
-    }
-    if !std::io::stdin().is_terminal() {
-        return Err(usage("there is no terminal to ask: add --yes"));
-    }
-    let answer = ask(&format!("{question} [y/N]"));
-    let answer =
-        answer.map_err(|error| Failure::text(Exit::Failed, "terminal", error.to_string()))?;
-    let is_confirmed = ["y", "yes"].contains(&answer.trim().to_lowercase().as_str());
-    if is_confirmed {
-        Ok(())
-    } else {
-        Err(Failure::text(Exit::Failed, "not_confirmed", "nothing was changed"))
-    }
 }

@@ -61,7 +61,7 @@ pub enum Action {
     Import(Import),
     /// List the keys. Needs no passphrase
     List(List),
-    /// Show the balance and incoming payments of accounts
+    /// Show the money of accounts, and what they hold of the assets in your list
     Balance(Balance),
     /// Ask the network's faucet for money, and wait until you can spend it
     Faucet(Faucet),
@@ -204,6 +204,12 @@ pub struct Balance {
     /// Names of keys or addresses [default: all keys]
     #[arg(value_name = "NAME|ADDRESS")]
     pub accounts: Vec<String>,
+    /// Add a token or a collection of inscriptions to your list
+    #[arg(long, value_name = "ADDRESS")]
+    pub add_asset: Vec<String>,
+    /// Take an asset off your list. You keep what you hold of it
+    #[arg(long, value_name = "ADDRESS")]
+    pub remove_asset: Vec<String>,
 }
 
 /// Flags of `wallet faucet`.
@@ -243,7 +249,6 @@ pub struct Payer {
 
 /// The payment.
 #[derive(Debug, Args)]
-#[group(skip)]
 pub struct What {
     /// The payee's address, or the name of one of your keys for its public address
     #[arg(long, value_name = "NAME|ADDRESS")]
@@ -294,13 +299,22 @@ pub struct Until {
 
 /// Flags of `wallet send`.
 #[derive(Debug, Args)]
+#[command(override_usage = "smt-node wallet send [OPTIONS] --to <NAME|ADDRESS> --amount <UNITS>
+       smt-node wallet send [OPTIONS] <REQUEST>")]
 pub struct Send {
+    /// A request from a site or a QR code: smt:… or a link that contains it. The command shows what
+    /// it would sign, and asks you
+    #[arg(value_name = "REQUEST", conflicts_with_all = ["to", "amount", "memo", "id"])]
+    pub request: Option<String>,
+    /// Approve the request without being asked
+    #[arg(long, conflicts_with = "to")]
+    pub yes: bool,
     /// The key that signs.
     #[command(flatten)]
     pub payer: Payer,
     /// The payment.
     #[command(flatten)]
-    pub what: What,
+    pub what: Option<What>,
     /// When to stop waiting.
     #[command(flatten)]
     pub until: Until,

@@ -45,18 +45,23 @@ use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
+use smt_wallet::request::WalletRequest;
 use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
 use smt_wallet::send::Terms;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// The steps of private payments that buy something for the shielded pool. The caller supplies them
-/// to avoid an import cycle: they belong to the `object` commands, which depend on this module.
+/// The steps of the wallet's commands that deal with objects. The caller supplies them to avoid an
+/// import cycle: they belong to the `object` commands, which depend on this module.
 #[derive(Clone, Copy, Debug)]
-pub struct PoolSteps {
+pub struct ObjectSteps {
+    /// Shows the call that a request asks for, and makes it if the user agrees.
+    pub call: fn(&Choice, &Remote, &WalletRequest, Send) -> Result<Report, Failure>,
+    /// Returns what an account, the second address, holds of an asset.
+    pub holding: fn(&Choice, &Remote, &Address, &Address) -> Result<Report, Failure>,
     /// Creates the network's pool.
-    pub create: fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>,
+    pub create_pool: fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>,
     /// Returns the key that pays for a withdrawal, once it has enough gas in the pool's shard.
     pub buy_gas: fn(&Choice, &Node, &NetworkPool, &Unshield) -> Result<SecretKey, Failure>,
 }
@@ -73,13 +78,18 @@ struct Context {
     dir: PathBuf,
     /// The network's RPC endpoints.
     remote: Remote,
-    pool: PoolSteps,
+    objects: ObjectSteps,
 }
 
 impl Context {
     /// Returns the keys that the user can name in `network`.
     fn keyring(&self, network: &Network) -> Keyring {
         Keyring::new(&self.dir, network.genesis())
+    }
+
+    /// Fails unless an object is a token or a collection of inscriptions.
+    fn check_asset(&self, asset: &Address) -> Result<(), Failure> {
+        (self.objects.holding)(&self.choice, &self.remote, asset, asset).map(drop)
     }
 
     /// Returns the endpoint's network. Fails if the user has given a genesis hash in `wanted` and
@@ -114,9 +124,9 @@ pub(crate) fn contact(
 ///
 /// # Errors
 /// [`Failure`], with the exit code.
-pub fn run(command: WalletCommand, pool: PoolSteps) -> Result<Report, Failure> {
+pub fn run(command: WalletCommand, objects: ObjectSteps) -> Result<Report, Failure> {
     let Common { choice, rpc, .. } = command.common;
-    let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice, pool };
+    let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice, objects };
     // An early failure must not look final if an earlier command may have signed the payment.
     let guard = |once: &Once, amount: Sum, outcome: Result<Report, Failure>| {
         outcome.map_err(|failure| once.guard(&context.dir, &Terms::start(amount.amount()), failure))
@@ -129,11 +139,14 @@ pub fn run(command: WalletCommand, pool: PoolSteps) -> Result<Report, Failure> {
         Action::List(flags) => keys::list(&context, &flags),
         Action::Balance(flags) => queries::balance(&context, &flags),
         Action::Faucet(flags) => faucet::faucet(&context, &flags),
-        Action::Send(flags) => {
-            let is_private = PrivateAddress::has_prefix(&flags.what.to);
-            let send = if is_private { private::send } else { payments::send };
-            guard(&flags.once, flags.what.amount, send(&context, &flags))
-        }
+        Action::Send(flags) => match &flags.what {
+            Some(what) => {
+                let is_private = PrivateAddress::has_prefix(&what.to);
+                let send = if is_private { private::send } else { payments::send };
+                guard(&flags.once, what.amount, send(&context, &flags, what))
+            }
+            None => payments::send_requested(&context, flags),
+        },
         Action::NewId => Ok(ids::new_id()),
         Action::Cancel(flags) => ids::end(&context, &flags, Intent::Cancel),
         Action::Revoke(flags) => ids::end(&context, &flags, Intent::Revoke),
@@ -160,9 +173,9 @@ pub fn run(command: WalletCommand, pool: PoolSteps) -> Result<Report, Failure> {
 impl WalletCommand {
     /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
     #[must_use]
-    pub fn run(self, pool: PoolSteps) -> ExitCode {
+    pub fn run(self, objects: ObjectSteps) -> ExitCode {
         let as_json = self.common.json;
-        finish(run(self, pool), as_json).into()
+        finish(run(self, objects), as_json).into()
     }
 }
 

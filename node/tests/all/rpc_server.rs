@@ -562,9 +562,11 @@ async fn web_pages_of_allowed_origins_may_call_and_read() {
         (204, allowed.clone(), Some("content-type".into()))
     );
     assert_eq!(ask("POST", "https://wallet.example", call), (200, allowed, None));
-    for (method, body) in [("OPTIONS", &b""[..]), ("POST", call)] {
-        assert_eq!(ask(method, "https://evil.example", body), (403, None, None));
-    }
+    // Another page may read only that it is refused, so that it can say why it does not work.
+    let other = "https://evil.example";
+    let readable = Some(other.to_owned());
+    assert_eq!(ask("OPTIONS", other, b""), (204, readable.clone(), Some("content-type".into())));
+    assert_eq!(ask("POST", other, call), (403, readable, None));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

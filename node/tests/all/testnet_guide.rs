@@ -267,6 +267,7 @@ fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
         net::Person { prefix: Hrp::Test, ..net::Person::new(load_account(1, shard, 0), 1) };
     let mut stranger = Person::new("stranger");
     stranger.run(&format!("url={url} hash={hash} friend={}", friend.address.to_bech32(Hrp::Test)));
+    stranger.run("curl -fsS -H 'Origin: https://shop.example' $url/openrpc.json -o /dev/null");
     // Instead of a terminal, and of the usual port.
     stranger.run(
         "(umask 077; echo 'correct horse battery' >pass); export SMT_PASSPHRASE_FILE=pass \

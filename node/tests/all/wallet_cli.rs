@@ -57,7 +57,7 @@ impl Home {
             Program::Wallet(mut command) => {
                 command.common.choice.wallet_dir.get_or_insert(wallet.into());
                 command.common.rpc.get_or_insert_with(|| self.url.parse().unwrap());
-                commands::run(*command, smt_node::object::POOL_STEPS)
+                commands::run(*command, smt_node::object::OBJECT_STEPS)
             }
             Program::Receipt(command) => {
                 let ReceiptAction::Verify(mut flags) = command.action;

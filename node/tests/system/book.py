@@ -40,6 +40,8 @@ from .launcher import (
 
 RELEASE = "smt-node-" + re.search(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.M)[1]
 SECONDS_MAX = 600  # For one command, which may have to wait for the first proof.
+# `run_showcase` runs README's blocks, and the explorer's tests run those of the shop in a browser.
+RUN_ELSEWHERE = {"README.md": ("rust", "python"), "checkout.md": ("ts",)}
 WEB_PORT = "8000"  # That of a web server which a page starts.
 NOT_RUN = {
     "./scripts/test": "it runs this test",
@@ -206,7 +208,7 @@ def run_page(terminal, page):
         elif language == "rust" and text.startswith("// "):
             name, _, source = text[3:].partition("\n")
             terminal.write(name, source)
-        elif page.name != "README.md" or language not in ("rust", "python"):
+        elif language not in RUN_ELSEWHERE.get(page.name, ()):
             raise Failed(f"nothing runs this block:\n{text}")
     if page.name == "README.md":
         run_showcase(terminal, dict(blocks(page)))

@@ -102,8 +102,7 @@ struct Record {
 /// # Errors
 /// An id's file cannot be read, so it might have any terms.
 pub fn open_ids(network: &Network, signer: &Address) -> Result<Vec<(RequestId, String)>, Failure> {
-    let ancestors = network.genesis().ancestors().iter().map(|old| old.genesis_hash);
-    let hashes: Vec<_> = ancestors.chain([network.hash()]).map(|hash| hash.to_hex()).collect();
+    let hashes: Vec<_> = network.lineage().map(|hash| hash.to_hex()).collect();
     let signer = network.show(signer);
     let mut open = stored(network.wallet_dir()).collect::<Result<Vec<_>, _>>()?;
     open.retain(|(_, record)| record.signer == signer && hashes.contains(&record.genesis_hash));

@@ -10,6 +10,8 @@
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
 //! | [`remote`] | a network's endpoints, behind one connection of [`smt_client`] |
 //! | [`ids`] | the request ids of commands that have not printed an answer |
+//! | [`request`] | what a link or a QR code asks the wallet to sign |
+//! | [`assets`] | the tokens and collections that the user keeps track of |
 //! | [`send`], [`receipts`] | makes payments over that connection, and keeps their receipts |
 //! | `failure` | the exit code and the advice for each error |
 //!
@@ -18,9 +20,10 @@
 //!
 //! The rules for payments, the failover and all verification come from [`smt_client`].
 //!
-//! The wallet's directory has `keys/<name>.json`, `networks.json`, `open/<request id>` and
-//! `networks/<number>/{pin.json, genesis, receipts}`. Directories have mode 0700, files 0600.
+//! The wallet's directory has `keys/<name>.json`, `networks.json`, `open/<request id>`, `assets`
+//! and `networks/<number>/{pin.json, genesis, receipts}`. Directories have mode 0700, files 0600.
 
+pub mod assets;
 mod failure;
 pub mod ids;
 pub mod keyring;
@@ -30,6 +33,7 @@ pub mod network;
 pub mod phrase;
 pub mod receipts;
 pub mod remote;
+pub mod request;
 pub mod secret;
 pub mod send;
 

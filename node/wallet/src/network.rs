@@ -380,6 +380,11 @@ impl Network {
         self.genesis().network
     }
 
+    /// Returns the genesis hashes of this network and of those that it continues after restarts.
+    pub fn lineage(&self) -> impl Iterator<Item = Digest> {
+        self.genesis().ancestors().iter().map(|old| old.genesis_hash).chain([self.hash()])
+    }
+
     /// Returns a message that tells the user the genesis hash, if the network has just been pinned.
     #[must_use]
     pub fn first_contact_notice(&self) -> Option<&str> {

@@ -782,8 +782,10 @@ declare class SharedObject {
     /**
      * Creates a client. Without a signer it can only read. With a signer it can also call mutators,
      * and it logs in when a getter or the network requires the reader's identity.
+     *
+     * With a `WebWallet`, the user approves each call of a mutator. A wallet never logs in.
      */
-    constructor(connection: Connection, address: Address, signer?: Signer, { ownGas }?: ClientOptions);
+    constructor(connection: Connection, address: Address, caller?: Signer | WebWallet, { ownGas }?: ClientOptions);
     get objectAddress(): Address;
     /**
      * Calls a mutator. The call takes effect at most once, however often connections and nodes fail
@@ -1014,6 +1016,11 @@ declare const memoTextOf: (memo: Uint8Array) => string;
 declare const endingTerms: (account: Uint8Array, state: "cancelled" | "revoked") => Terms;
 /** Returns what a valid signed payment does to its request id. */
 declare const stateOf: ({ amount, memo }: Pick<Terms, "amount" | "memo">) => RequestState;
+/** Throws unless the payment that has used an id has these terms. */
+declare function checkTerms(used: Omit<Terms, "payee"> & {
+    id: string;
+    payee: string;
+}, { payee, amount, memo }: Terms): void;
 /** Encodes a payment without its signature. */
 declare function paymentRecord(network: number, payerKey: Uint8Array, seq: bigint, terms: Terms, requestId: string): Uint8Array;
 /** Reads a signed payment. Its signature is not checked. */
@@ -1387,6 +1394,82 @@ declare class Wallet {
     /** Buys as many units of storage as `amount` pays for, like `buyGas`. The rest is refunded. */
     buyStorage(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment>;
 }
+/** What a page, a link or a QR code asks a user's wallet to do. */
+interface WalletRequest {
+    /** The network's genesis hash, in hex. */
+    network: string;
+    /** The account or object. Leave it out only to propose an `asset` and nothing else. */
+    payee?: Address | undefined;
+    /** The money, in base units. Without it and without a method, the user chooses the amount. */
+    amount?: bigint | undefined;
+    /** A public note to the payee, of at most 64 bytes. A call has none. */
+    memo?: string | undefined;
+    /** The number of the payee's method to call. */
+    method?: number | undefined;
+    /** The method's arguments, as a CBOR array. */
+    arguments?: Uint8Array | undefined;
+    /** Whether the user's own gas is to pay for a call without money. */
+    ownGas?: boolean | undefined;
+    /** A token or a collection of inscriptions that the wallet offers to add to the user's list. */
+    asset?: Address | undefined;
+    /** An id from `newId`. Without it, the request is a new payment each time. */
+    id?: string | undefined;
+}
+/** The maximum size of the arguments of a call without money. */
+declare const ARGUMENT_BYTES_MAX: number;
+/**
+ * Returns the text of a request, which begins with `smt:`. For a link or a QR code, put a wallet's
+ * URL and `#` in front of it. Throws `bad_request` if no wallet would accept it.
+ */
+declare function requestText(request: WalletRequest): string;
+/**
+ * Parses a request, or a link that has one after its `#`. Throws `bad_request`, whose message never
+ * quotes the text.
+ */
+declare function parseRequest(text: string): WalletRequest;
+/**
+ * Returns the request id that a wallet signs for a request with an `id`.
+ *
+ * Ids are public. If a wallet signed the sender's id, another site could ask for a tiny payment
+ * under it first, and so block the real one. This id has the same time, but its other bits depend
+ * on all terms.
+ */
+declare function signedId(request: WalletRequest): string;
+/** The options of `WebWallet.pay`. By default it waits as long as the wallet's window is open. */
+interface WebPayOptions extends WaitOptions, Pick<WalletRequest, "memo" | "asset" | "id"> {
+}
+/**
+ * The user's web wallet, as a page sees it. Pass it to a generated client in place of a key, and
+ * the user approves each call in the wallet's window.
+ *
+ * Call its methods, and the client's mutators, directly in the handler of a click, or the browser
+ * blocks the window. Errors include:
+ *
+ * - `declined`: the user has said no.
+ * - `outcome_unknown`: the window was closed. Repeating the call continues the same request.
+ * - `window_blocked`, and `wallet_busy` while an earlier request's window is still open.
+ * - `bad_request` and `wrong_network`: the wallet does not accept the request.
+ */
+declare class WebWallet {
+    #private;
+    /** `url` is where the wallet is hosted. */
+    constructor(connection: Connection, url: string);
+    /**
+     * Asks the user for her address. Payments and calls do not need this. The answer proves nothing
+     * to your server, because a visitor can make her browser claim any address.
+     */
+    connect(options?: WaitOptions): Promise<Address>;
+    /** Asks the user to add a token or a collection to the list of assets that her wallet shows. */
+    addAsset(asset: Address, options?: WaitOptions): Promise<void>;
+    /**
+     * Asks the user to pay, and returns the verified payment. If the payee is an object, this waits
+     * for its verified reply, and throws its refusal as `Wallet.pay` does.
+     *
+     * Give each order an `id`, and each account pays it at most once, on any device. Without an id,
+     * this browser continues an unanswered request with the same terms.
+     */
+    pay(payee: Address, amount: bigint, options?: WebPayOptions): Promise<FinalPayment>;
+}
 export { BrowserKey };
 export { decode, encode, type Plain };
 export { Connection, type ConnectionOptions, type NodeInfo };
@@ -1412,3 +1495,5 @@ export { type RequestState };
 export { type Ancestor, type FinalPayment, type Refusal };
 export { newId };
 export { type BuyOptions, type Payment, type PayOptions, type Payout, type PayoutResult, type Settlement, type Stage, Wallet, };
+export { parseRequest, requestText, signedId, type WalletRequest };
+export { type WebPayOptions, WebWallet };

@@ -57,17 +57,24 @@ export interface Unsigned {
 }
 
 /** A call that has succeeded. Its answer is CBOR. */
-interface Outcome {
+export interface Outcome {
   answer: Uint8Array;
   ordinal: bigint;
   /** Whether the object has sponsored the call at its rate for guests. */
   isGuest: boolean;
 }
 
+/** A verdict in hex, with the endpoint's text for a failure, which replicas do not sign. */
+export interface Decision {
+  verdict?: string;
+  message?: unknown;
+}
+
 /** A call that is ready to be signed, once it has a place in a lane. */
 interface Draft extends Invocation {
   unsigned: Unsigned;
   signer: Signer;
+  decided?: ((decision: Decision) => void) | undefined;
 }
 
 /** A signed call. */
@@ -200,9 +207,15 @@ export class Calls {
 
   /**
    * Signs a call and sends it until it has an outcome. See `SharedObject.change` for the errors.
+   * For a call with an id, `decided` receives the verified verdict, whatever that says.
    */
-  async make(signer: Signer, unsigned: Unsigned, options: WaitOptions = {}): Promise<Outcome> {
-    const draft: Draft = { unsigned, signer, id: undefined, isSigned: false };
+  async make(
+    signer: Signer,
+    unsigned: Unsigned,
+    options: WaitOptions = {},
+    decided?: Draft["decided"],
+  ): Promise<Outcome> {
+    const draft: Draft = { unsigned, signer, decided, id: undefined, isSigned: false };
     try {
       if (unsigned.id === undefined) return await this.#makeInOrder(draft, options);
       draft.id = checkedId(unsigned.id);
@@ -236,10 +249,8 @@ export class Calls {
   /** Signs a call with a request id, and submits it until a verdict decides it. */
   async #makeWithId(draft: Draft, id: string, deadline: Deadline): Promise<Outcome> {
     const network = await this.#connection.network(deadline);
-    const lane = digest("smt 2027-01-03 request lane", idBytes(id)).subarray(0, 8);
-    const place = { lane, seq: 0, expiresMs: idTimeMs(id) + ID_LIFETIME_MS };
     deadline.check();
-    const call = await this.#link.until(sign(draft, network, place), deadline);
+    const call = await this.#link.until(sign(draft, network, placeOf(id)), deadline);
     const decision = await this.#connection
       .repeat(() => this.#decide(call, network, deadline).catch(distrust), deadline)
       .catch((error) => {
@@ -249,8 +260,10 @@ export class Calls {
       this.#connection.leave(decision);
       throw decision;
     }
-    if (decision.ran) this.recordOrdinal(draft.unsigned.object, decision.ran.ordinal);
-    return provenOutcome(draft.unsigned, decision.ran, decision.message);
+    const { ran, ...proof } = decision;
+    draft.decided?.(proof);
+    if (ran) this.recordOrdinal(draft.unsigned.object, ran.ordinal);
+    return provenOutcome(draft.unsigned, ran, proof.message);
   }
 
   /**
@@ -262,7 +275,7 @@ export class Calls {
     call: SignedCall,
     network: Network,
     deadline: Deadline,
-  ): Promise<{ ran: RanCall | undefined; message: unknown } | SmtError> {
+  ): Promise<(Decision & { ran: RanCall | undefined }) | SmtError> {
     const ask = (method: string) =>
       this.#connection.call(method, { operation: call.operation }, deadline);
     const failure = await ask("smt_submitOperation").then(
@@ -271,7 +284,7 @@ export class Calls {
     );
     try {
       const { verdict, message } = await despiteRateLimit(() => ask("smt_getVerdict"), deadline);
-      return { ran: readVerdict(bytesOf(verdict), network, call), message };
+      return { ran: readVerdict(bytesOf(verdict), network, call), verdict, message };
     } catch (error) {
       if (!(error instanceof SmtError && isOfEndpoint(error))) throw error;
       if (failure && isTurnedAway(failure) && !isWorthWaiting(failure, deadline)) return failure;
@@ -407,6 +420,29 @@ export class Calls {
       throw outcomeUnknown(advice, error, { id: hash, operation }).copy({ retryable: false });
     });
   }
+}
+
+/** Returns the place of every attempt at the call with this request id. */
+export const placeOf = (id: string) => ({
+  lane: digest("smt 2027-01-03 request lane", idBytes(id)).subarray(0, 8),
+  seq: 0,
+  expiresMs: idTimeMs(id) + ID_LIFETIME_MS,
+});
+
+/**
+ * Verifies the verdict on a call that somebody else has signed with the public key `caller`.
+ * Returns the call's outcome, or throws its final error.
+ */
+export function outcomeOf(
+  network: Network,
+  call: Unsigned & { id: string },
+  caller: Uint8Array,
+  { verdict, message }: Decision,
+): Outcome {
+  const { lane, expiresMs } = placeOf(call.id);
+  const [object, expiresUs] = [addressBytes(call.object), BigInt(expiresMs) * 1000n];
+  const ran = readVerdict(bytesOf(verdict), network, { object, caller, lane, expiresUs });
+  return provenOutcome(call, ran, message);
 }
 
 /** Returns the index of the shard that has a call's object. */

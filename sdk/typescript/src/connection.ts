@@ -144,7 +144,7 @@ export class Connection {
       hasSubscriptions: () => !this.#subscriptions.isEmpty,
       notified: (params) => this.#subscriptions.notified(params),
       patched: (frame) => this.#subscriptions.patched(frame),
-      wrongNetwork: (error) => this.#subscriptions.endAll(error),
+      unusable: (error) => this.#subscriptions.endAll(error),
     });
     this.#logins = new Logins(this, this.#link);
     this.#subscriptions = new Subscriptions(this.#link, this.#logins);

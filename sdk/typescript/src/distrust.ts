@@ -14,7 +14,7 @@ export interface Endpoints {
 }
 
 /** The kinds of this client's own errors for which trying another endpoint does not help. */
-const LASTING = ["closed", "aborted", "wrong_network"];
+const LASTING = ["closed", "aborted", "wrong_network", "forbidden"];
 
 /** Returns whether `error` is an `SmtError` of one of these kinds, and not a program's refusal. */
 export const isKind = (error: unknown, ...kinds: string[]): error is SmtError =>

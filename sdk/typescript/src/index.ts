@@ -1,5 +1,6 @@
 // The public API of the package `smt-client`. Start with `Connection`, then use `Wallet` for
-// payments and `SharedObject` for calls. The React hooks are in `react.ts`.
+// payments and `SharedObject` for calls. A page lets its users pay with `WebWallet`. The React
+// hooks are in `react.ts`.
 
 export { BrowserKey } from "./browser-key.js";
 export { decode, encode, type Plain } from "./cbor.js";
@@ -51,3 +52,6 @@ export {
   type Stage,
   Wallet,
 } from "./wallet.js";
+
+export { parseRequest, requestText, signedId, type WalletRequest } from "./wallet-request.js";
+export { type WebPayOptions, WebWallet } from "./web-wallet.js";

@@ -27,8 +27,8 @@ export interface LinkListener {
   notified(params: any): void;
   /** Receives a binary notification, which contains a patch. */
   patched(frame: Frame): void;
-  /** Called when every endpoint has reported another genesis. The link keeps trying. */
-  wrongNetwork(error: SmtError): void;
+  /** Called when every endpoint has another genesis or refuses this page. The link keeps trying. */
+  unusable(error: SmtError): void;
 }
 
 /** A request that is waiting to be sent or answered. */
@@ -59,6 +59,8 @@ const MESSAGE_LENGTH_MAX = 16 << 20;
 
 export const closed = (): SmtError => new SmtError("closed", "the connection is closed");
 
+const forbidden = (why: string) => new SmtError("forbidden", `this page is refused: ${why}`);
+
 /** A WebSocket that reconnects, and rotates through the endpoints of one network. */
 export class Link {
   /**
@@ -81,8 +83,8 @@ export class Link {
   readonly #requests = new Map<number, Request>();
   /** The functions that reject the pending calls of `until` when the link is closed. */
   readonly #waits = new Set<(error: SmtError) => void>();
-  /** The endpoints that have reported another genesis since the last successful handshake. */
-  readonly #wrongNetworkUrls = new Set<string>();
+  /** The endpoints that have proved unusable since the last successful handshake, and why. */
+  readonly #unusable = new Map<string, SmtError>();
   /** The first number of `api_version` in the last handshake, if it is later than ours. */
   #laterApi: number | undefined;
   readonly #switches = new Switches();
@@ -169,7 +171,7 @@ export class Link {
 
   /** Returns the error that explains why no socket is open. */
   unreachable(): SmtError {
-    if (this.#wrongNetworkUrls.size > 0) return this.#wrongNetwork();
+    for (const error of this.#unusable.values()) return error;
     if (this.#laterApi)
       return new SmtError(
         "unreachable",
@@ -224,7 +226,10 @@ export class Link {
     try {
       socket = new this.#Socket(...socketArguments(this.#url));
     } catch {
-      // Browsers throw for `ws:` on a page with TLS.
+      const url = this.#url;
+      // Browsers throw for `ws:` on a page with TLS. Callers make their first requests after this.
+      if (globalThis.location?.protocol === "https:")
+        setTimeout(() => this.#ruleOut(url, forbidden("a page with TLS needs a wss:// endpoint")));
       return this.#openNext();
     }
     this.#socket = socket;
@@ -243,7 +248,24 @@ export class Link {
       ),
     );
     socket.onmessage = ifCurrent(({ data }) => this.#receive(data));
-    socket.onerror = socket.onclose = lose;
+    socket.onclose = lose;
+    socket.onerror = ifCurrent((event) => {
+      if (!this.isOpen) void this.#askWhyRefused(this.#url);
+      lose(event);
+    });
+  }
+
+  /**
+   * Finds out whether an endpoint refuses this page. A browser does not tell why a WebSocket has
+   * failed, but it shows the answer to an ordinary request.
+   */
+  async #askWhyRefused(url: string): Promise<void> {
+    if (!globalThis.location) return;
+    const signal = AbortSignal.timeout(OPEN_MS);
+    const error = await fetch(url.replace(/^ws/, "http"), { method: "POST", signal })
+      .then(async (answer) => answer.status === 403 && SmtError.from((await answer.json()).error))
+      .catch(() => undefined);
+    if (error && error.is("forbidden")) this.#ruleOut(url, forbidden(error.message));
   }
 
   /** Probes the endpoint, and drops the socket if the watchdog finds the endpoint late. */
@@ -280,7 +302,7 @@ export class Link {
     if (typeof genesis_hash !== "string" || !/^[0-9a-f]{64}$/.test(genesis_hash))
       return this.#dropSocket("it names no genesis");
     if (genesis_hash !== (this.genesis ??= genesis_hash)) return this.#leaveWrongNetwork();
-    this.#wrongNetworkUrls.clear();
+    this.#unusable.clear();
     this.#openedAt = Date.now();
     this.#watchdog.observe(info);
     this.#resetIdleTimer();
@@ -289,25 +311,26 @@ export class Link {
     for (const observer of this.observers) observer();
   }
 
-  /**
-   * Drops an endpoint that has another genesis. Once that has happened to every endpoint, fails all
-   * requests and tells the listener.
-   */
   #leaveWrongNetwork(): void {
-    this.#wrongNetworkUrls.add(this.#url);
+    const url = this.#url;
     this.#dropSocket("it belongs to another network");
-    if (this.#wrongNetworkUrls.size < this.#urls.length) return;
-    this.#wrongNetworkUrls.clear();
-    this.#failRequests(this.#wrongNetwork(), () => true);
-    this.#listener.wrongNetwork(this.#wrongNetwork());
+    const message =
+      "no endpoint has this connection's genesis; if the network was replaced, " +
+      "make a new connection";
+    this.#ruleOut(url, new SmtError("wrong_network", message));
   }
 
-  #wrongNetwork(): SmtError {
-    return new SmtError(
-      "wrong_network",
-      "no endpoint has this connection's genesis; if the network was replaced, " +
-        "make a new connection",
-    );
+  /**
+   * Notes that waiting for an endpoint will not help. Once that holds for every endpoint, fails all
+   * requests and tells the listener.
+   */
+  #ruleOut(url: string, error: SmtError): void {
+    if (this.isOpen || this.isClosed) return;
+    this.#unusable.set(url, error);
+    if (this.#unusable.size < this.#urls.length) return;
+    this.#unusable.clear();
+    this.#failRequests(error, () => true);
+    this.#listener.unusable(error);
   }
 
   /**

@@ -29,7 +29,9 @@ import { OUT_OF_DATE } from "./retry.js";
 import { type Source, type Stream, streamOf } from "./stream.js";
 import { waitForMessages } from "./trace.js";
 import { overall, shared, type WaitOptions } from "./wait.js";
+import { ARGUMENT_BYTES_MAX } from "./wallet-request.js";
 import { Wallet } from "./wallet.js";
+import { WebWallet } from "./web-wallet.js";
 
 /**
  * The answer of a getter. Each `await` reads it again. As a stream, it yields the current answer
@@ -135,9 +137,10 @@ export interface ObjectProof {
   light?: string;
 }
 
-const ARGUMENT_BYTES_MAX = 64 << 10;
-/** The fuel limit that calls request. A node grants no more, even if a call asks for more. */
-const FUEL_MAX = 10_000_000;
+/**
+ * The fuel limit that calls request. A node grants no more, even if a call asks for more. @internal
+ */
+export const FUEL_MAX = 10_000_000;
 /**
  * After this many attempts at a read have found the endpoint behind, the next attempt is a
  * confirmed read, because the ordinal that the client requires might be false.
@@ -153,15 +156,18 @@ export class SharedObject {
   readonly #connection: Connection;
   readonly #address: Address;
   readonly #login: LoginOptions;
+  readonly #wallet: WebWallet | undefined;
 
   /**
    * Creates a client. Without a signer it can only read. With a signer it can also call mutators,
    * and it logs in when a getter or the network requires the reader's identity.
+   *
+   * With a `WebWallet`, the user approves each call of a mutator. A wallet never logs in.
    */
   constructor(
     connection: Connection,
     address: Address,
-    signer?: Signer,
+    caller?: Signer | WebWallet,
     { ownGas }: ClientOptions = {},
   ) {
     bindMethods(this);
@@ -169,6 +175,8 @@ export class SharedObject {
     addressBytes(address);
     this.#connection = connection;
     this.#address = address.toLowerCase();
+    const [wallet, signer] = caller instanceof WebWallet ? [caller] : [undefined, caller];
+    this.#wallet = wallet;
     this.#login = { signer };
     const payer = ownGas ? "caller" : undefined;
     const key = () =>
@@ -211,9 +219,8 @@ export class SharedObject {
       const payer = options?.ownGas ? "caller" : partsOf(this).payer;
       const call: Unsigned = { ...this.#encode(method, form, values), payer, id: options?.id };
       const wait = overall(options);
-      const { answer, ordinal } = await this.#connection
-        .calls()
-        .make(signerOf(partsOf(this)), call, options);
+      const { answer, ordinal } = await (this.#wallet?.call(call, options) ??
+        this.#connection.calls().make(signerOf(partsOf(this)), call, options));
       succeeded.set(made, { object: this.#address, ordinal });
       if (options?.waitForMessages) await this.#waitForMessages({ ordinal: `${ordinal}` }, wait);
       return this.#decode(returns, answer);
@@ -246,10 +253,11 @@ export class SharedObject {
             `a call with money has at most ${SENT_BYTES_MAX}`,
         );
       }
-      const wallet = new Wallet(this.#connection, signerOf(partsOf(this)));
-      const memo = callMemo(method, args);
-      const wait = overall(options);
-      const paid = await wallet.pay(this.#address, pay, { memo, id, timeout, signal });
+      const [payee, memo, wait] = [this.#address, callMemo(method, args), overall(options)];
+      const ownWallet = () => new Wallet(this.#connection, signerOf(partsOf(this)));
+      const paid = await (this.#wallet
+        ? this.#wallet.propose({ payee, amount: pay, method, arguments: args, id }, options)
+        : ownWallet().pay(payee, pay, { memo, id, timeout, signal }));
       if (options.waitForMessages) await this.#waitForMessages({ id: paid.id }, wait);
       return this.#decode(returns, paid.answer!, { id: paid.id });
     };

@@ -1,7 +1,9 @@
 // Encodes and parses payments, for the wallet and for the verification of receipts.
 // `docs/reference/formats.md` specifies the bytes.
+import { equalBytes } from "@noble/curves/utils.js";
 import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { digest, little } from "./key.js";
+import { SmtError } from "./error.js";
+import { addressBytes, digest, little } from "./key.js";
 import type { Reader } from "./reader.js";
 import { idBytes, idText } from "./request.js";
 
@@ -78,6 +80,31 @@ export const endingTerms = (account: Uint8Array, state: "cancelled" | "revoked")
 /** Returns what a valid signed payment does to its request id. */
 export const stateOf = ({ amount, memo }: Pick<Terms, "amount" | "memo">): RequestState =>
   amount > 0n ? "paid" : memo.length === 0 ? "cancelled" : "revoked";
+
+/** Throws unless the payment that has used an id has these terms. */
+export function checkTerms(
+  used: Omit<Terms, "payee"> & { id: string; payee: string },
+  { payee, amount, memo }: Terms,
+): void {
+  const [state, details] = [stateOf(used), { id: used.id }];
+  if (state === "revoked") {
+    const message =
+      "this id is revoked, but it may have paid before. Search the archive's export since your " +
+      "order, across restarts too, and pay under a new id only if no other payment has it";
+    throw new SmtError("revoked", message, false, details);
+  }
+  if (state === "cancelled") {
+    const message = "this id is cancelled and has paid nothing; to pay after all, make a new id";
+    throw new SmtError("cancelled", message, false, details).copy({ final: true });
+  }
+  const isSame =
+    equalBytes(addressBytes(used.payee), payee) &&
+    used.amount === amount &&
+    equalBytes(used.memo, memo);
+  if (isSame) return;
+  const message = "this id has paid another payee, amount or memo; each payment needs its own id";
+  throw new SmtError("id_mismatch", message, false, details).copy({ final: true });
+}
 
 /** Encodes a payment without its signature. */
 export function paymentRecord(

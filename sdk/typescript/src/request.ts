@@ -3,7 +3,7 @@
 //
 // An id is a UUID of version 7 (RFC 9562), so it begins with its time. A replica that has forgotten
 // a time refuses all ids of that time.
-import { bytesToHex, hexToBytes, randomBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, concatBytes, hexToBytes, randomBytes } from "@noble/hashes/utils.js";
 import { SmtError } from "./error.js";
 
 /** One invocation of a method that pays, cancels or calls. @internal */
@@ -22,10 +22,10 @@ const UUID_V7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f
  */
 export const newId = (): string => idAt(Date.now());
 
-/** Makes a request id with this time, in milliseconds since 1970. @internal */
-export function idAt(timeMs: number): string {
-  const bytes = randomBytes(16);
-  bytes.set(hexToBytes(timeMs.toString(16).padStart(12, "0")));
+/** Makes a request id from a time in milliseconds since 1970, and ten more bytes. @internal */
+export function idAt(timeMs: number, rest: Uint8Array = randomBytes(10)): string {
+  const time = hexToBytes(timeMs.toString(16).padStart(12, "0"));
+  const bytes = concatBytes(time, rest.subarray(0, 10));
   // These bits hold the UUID's version and variant.
   bytes[6] = 0x70 | (bytes[6]! & 0x0f);
   bytes[8] = 0x80 | (bytes[8]! & 0x3f);

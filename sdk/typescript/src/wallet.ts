@@ -21,6 +21,7 @@ import { addressBytes, addressText, publicKeyOf, type Signer } from "./key.js";
 import { fetchReply, withReply } from "./outcome.js";
 import {
   accountOf,
+  checkTerms,
   endingTerms,
   isObject,
   memoBytesMax,
@@ -503,28 +504,6 @@ function paymentOf({ id, outcome, isSigned }: PaymentRequest): Payment {
   if (outcome instanceof SmtError) throw outcome;
   const bytes = bytesToHex(signedPaymentOf(hexToBytes(outcome!.receipt)).bytes);
   return { ...outcome!, requestId: id, stage: "final", bytes, replayed: !isSigned };
-}
-
-/** Throws unless the payment that has used an id has these terms. */
-function checkTerms(used: Payment, { payee, amount, memo }: Terms): void {
-  const [state, details] = [stateOf(used), { id: used.id }];
-  if (state === "revoked") {
-    const message =
-      "this id is revoked, but it may have paid before. Search the archive's export since your " +
-      "order, across restarts too, and pay under a new id only if no other payment has it";
-    throw new SmtError("revoked", message, false, details);
-  }
-  if (state === "cancelled") {
-    const message = "this id is cancelled and has paid nothing; to pay after all, make a new id";
-    throw new SmtError("cancelled", message, false, details).copy({ final: true });
-  }
-  const isSame =
-    equalBytes(addressBytes(used.payee), payee) &&
-    used.amount === amount &&
-    equalBytes(used.memo, memo);
-  if (isSame) return;
-  const message = "this id has paid another payee, amount or memo; each payment needs its own id";
-  throw new SmtError("id_mismatch", message, false, details).copy({ final: true });
 }
 
 /** Throws if the options are not an object, for example if a memo was passed in their place. */

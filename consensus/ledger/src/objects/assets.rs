@@ -32,6 +32,9 @@ const INSCRIPTIONS: [&str; 6] = [
 impl Asset {
     /// The id of the mutator `transfer_and_call`.
     pub const TRANSFER_AND_CALL: u32 = 4;
+    /// The ids of `transfer` and `transfer_and_call`. Both begin with the receiver, and then the
+    /// amount or the inscription's number.
+    pub const TRANSFERS: [u32; 2] = [3, Asset::TRANSFER_AND_CALL];
 
     /// Returns the interface that a program has, if any.
     #[must_use]

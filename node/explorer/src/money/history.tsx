@@ -4,6 +4,7 @@
 // `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
 // the badge for data that the browser has not verified. `Foreign` and `foreign` make untrusted text
 // safe to display.
+import { useContext } from "preact/hooks";
 import { replyId } from "../../../../sdk/typescript/src/outcome.js";
 import { useReply } from "../net.js";
 import { type History } from "../rpc.js";
@@ -18,6 +19,7 @@ import {
   hashOf,
   Id,
   isObject,
+  LinksContext,
   Money,
   Pager,
   Reported,
@@ -146,7 +148,7 @@ export function Payments({ address }: { address: string }) {
   return (
     <Card
       title="Payments"
-      note="Newest first. Open a payment to verify it."
+      note={`Newest first.${useContext(LinksContext) ? " Open a payment to verify it." : ""}`}
       actions={<Reported />}
       flush
     >

@@ -1,4 +1,5 @@
-// The page of one payment.
+// The page of one payment. It begins with a summary for ordinary users, and a link leads to the
+// source of each figure.
 //
 // The payment's *terms*, such as its payer, payee and amount, have three sources. The page prefers
 // the receipt, and then a recursive proof, because the browser verifies both. If it has neither, it
@@ -61,6 +62,7 @@ import { callOf } from "./call.js";
 import { endingOf, ENDINGS } from "./ending.js";
 import { Outcome } from "./outcome.js";
 import { Stages } from "./stages.js";
+import { Summary } from "./summary.js";
 
 const POLL_MS = 2000;
 
@@ -251,10 +253,10 @@ const Shard = ({ of }: { of: string }) => (
 );
 
 /**
- * Polls and verifies the payment with this id, and renders its terms and its progress. For a
- * payment to an object, it also shows whether the object has accepted the payment.
+ * Polls and verifies the payment with this id, and renders its summary. With `showsChecks`, it
+ * renders all terms and stages instead, each marked as verified or reported.
  */
-export function PaymentPage({ id }: { id: string }) {
+export function PaymentPage({ id, showsChecks }: { id: string; showsChecks: boolean }) {
   const { reply: reported, error } = useReply<Transaction>("smt_getTransaction", { id }, POLL_MS);
   const checked = useReceipt(id);
   const proof = useProvenPayment(id);
@@ -277,6 +279,14 @@ export function PaymentPage({ id }: { id: string }) {
         )}
       </Page>
     );
+  const warning = reported && <Warning reported={reported} verified={receipt ? terms : proven} />;
+  if (!showsChecks)
+    return (
+      <Page {...head}>
+        {warning}
+        <Summary id={id} terms={terms} receipt={checked} proof={proof.reply} />
+      </Page>
+    );
   const isToObject = isObject(terms.payee);
   // `callOf` decodes the memo if it encodes a call of a method.
   const called = isToObject && callOf(terms.memo);
@@ -289,8 +299,8 @@ export function PaymentPage({ id }: { id: string }) {
     <Claim<unknown> of={receipt ?? alsoIn} show={() => figure} otherwise={figure} />
   );
   return (
-    <Page {...head}>
-      {reported && <Warning reported={reported} verified={receipt ? terms : proven} />}
+    <Page {...head} kind={<a href={href("payment", id)}>Back to the summary</a>}>
+      {warning}
       {ending && <Notice>{ENDINGS[ending]}</Notice>}
       <Stats>
         <Stat label="Amount" note={!currency && "In base units"}>

@@ -6,7 +6,7 @@
 // `Reported` is the badge for data that the browser has not verified. `Foreign` makes untrusted
 // text safe to display. `useSlice` splits a list into pages.
 import { Droplet } from "lucide";
-import { endpoint, endpointOf, useReply } from "../net.js";
+import { endpoint, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
 import {
   Address,
@@ -36,15 +36,10 @@ const COLUMNS: Column<DevelopmentAccount>[] = [
   { name: "Name", cell: ({ name }) => <Foreign text={name} /> },
   { name: "Address", cell: ({ address }) => <Address of={address} /> },
   { name: "Balance", cell: ({ address }) => <Balance address={address} />, align: "right" },
-  {
-    name: "Wallet",
-    cell: ({ name }) => <a href={href("wallet", name)}>Pay from it</a>,
-    align: "right",
-  },
 ];
 
 /**
- * Renders a development network's funded accounts, each with a link to its wallet. If the node
+ * Renders a development network's funded accounts. If the node
  * lists none, it renders the command for joining instead.
  */
 function FundedAccounts({ info }: { info: NodeInfo }) {
@@ -110,25 +105,11 @@ const Join = ({ info }: { info: NodeInfo }) => (
 export const Welcome = ({ info }: { info: NodeInfo }) =>
   info.kind === "development" ? <FundedAccounts info={info} /> : <Join info={info} />;
 
-/**
- * Renders a link to a test network's faucet, which is on the Wallet page. If this node has no
- * faucet but names a node that has one, the link leads to that node's explorer.
- */
-export function FaucetButton({ info }: { info: NodeInfo }) {
-  if (info.kind !== "test") return null;
-  if (info.faucet)
-    return (
-      <a class="button primary" href={href("wallet")}>
-        <Icon of={Droplet} />
-        Use the faucet
-      </a>
-    );
-  // `endpointOf` returns `undefined` unless this is an HTTP or WebSocket URL without credentials.
-  const url = endpointOf(info.faucet_url ?? "");
-  return url ? (
-    <a class="button primary" href={new URL(href("wallet"), url).href} rel="noreferrer">
+/** Renders a link to the wallets, through which a test network's faucet is used. */
+export const FaucetButton = ({ info }: { info: NodeInfo }) =>
+  info.kind === "test" && (info.faucet || info.faucet_url) ? (
+    <a class="button primary" href={href("wallet")}>
       <Icon of={Droplet} />
-      Use the faucet at {new URL(url).host}
+      Get a wallet and money
     </a>
   ) : null;
-}

@@ -14,6 +14,9 @@ import { moneyText } from "./money.js";
  */
 export const NetworkContext = createContext<Network | undefined>(undefined);
 
+/** Whether ids link to the explorer's views. The wallet has no such views. */
+export const LinksContext = createContext(true);
+
 export const useCurrency = () => useContext(NetworkContext)?.currency;
 
 /** Renders an integer without rounding, with its digits in groups of three. */
@@ -54,11 +57,11 @@ interface IdProps {
 
 /** Renders an id or hash, abbreviated by default, with a button that copies the whole id. */
 export function Id({ of, to, full }: IdProps) {
-  const id = foreign(of);
+  const [id, hasLinks] = [foreign(of), useContext(LinksContext)];
   const text = <code title={full ? undefined : id}>{full ? id : abbreviate(id)}</code>;
   return (
     <span class={full ? "id full" : "id"}>
-      {to ? <a href={`#/${to}/${id}`}>{text}</a> : text}
+      {to && hasLinks ? <a href={`#/${to}/${id}`}>{text}</a> : text}
       <Copy text={id} what={abbreviate(id)} />
     </span>
   );

@@ -28,6 +28,8 @@ export interface Program {
   /** The hash of the module, in hex. */
   program?: string;
   owner?: string;
+  /** Whether the owner has given up the right to replace the program. */
+  isSealed?: boolean;
   /** The program's description, as JSON text. */
   description: string;
 }
@@ -129,7 +131,9 @@ export async function checkProgram(
     bytesToHex(record.take(32)),
     addressText(record.take(32), network.address_prefix),
   ];
+  // A flag tells whether an upgrade is in progress. The last upgrade's error precedes the seal.
+  const isSealed = !record.flag() && (record.sized(Infinity), record.flag());
   const description =
     before?.program === program ? before.description : await descriptionOf(program, object);
-  return { value: { program, owner, description }, state };
+  return { value: { program, owner, isSealed, description }, state };
 }

@@ -41,6 +41,12 @@ const PROOF_POLL_MS = 5000;
  */
 export type Doubt = "unpinned" | "outdated" | "replaced";
 
+/** Returns whether the time of a signed state is too far from this computer's clock. */
+export function isOutdated(state: CheckResult<unknown>["state"], { epochMs }: Network): boolean {
+  const ageMs = state ? Math.abs(Date.now() - Number(state.timeUs / 1000n)) : 0;
+  return ageMs > Math.max(RECENT_MS, RECENT_EPOCHS * epochMs);
+}
+
 /** A value that this browser has read from verified bytes. */
 class Verified<T> {
   readonly #result: CheckResult<T>;
@@ -60,8 +66,7 @@ class Verified<T> {
   get doubt(): Doubt | undefined {
     const { state, isOfReplaced } = this.#result;
     if (isOfReplaced) return "replaced";
-    const ageMs = state ? Math.abs(Date.now() - Number(state.timeUs / 1000n)) : 0;
-    if (ageMs > Math.max(RECENT_MS, RECENT_EPOCHS * this.network.epochMs)) return "outdated";
+    if (isOutdated(state, this.network)) return "outdated";
     return pinned() === this.network.hash ? undefined : "unpinned";
   }
 }

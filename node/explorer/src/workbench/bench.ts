@@ -47,6 +47,15 @@ export const useBench = () => useContext(BenchContext)!;
 /** Signals that the object may have changed, so that all components refresh their data at once. */
 export const announceChange = ({ changes }: Bench) => changes.dispatchEvent(new Event("change"));
 
+/**
+ * Returns whether a signature made for this network could move real money.
+ *
+ * A signature covers the network's number, but not its kind. Numbers from 2^31 on are reserved for
+ * development, and `isDevelopment` requires such a number. A "development" genesis with a lower
+ * number counts as having value, because a real network could have the same number.
+ */
+export const hasValue = ({ isDevelopment, kind }: Network) => !isDevelopment && kind !== "test";
+
 export const isRegistry = ({ address, registry }: Bench) => address === registry;
 
 export const mayInspect = ({ network, owner }: Bench) => !network.isClosed || owner !== undefined;

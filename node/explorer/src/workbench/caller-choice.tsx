@@ -14,7 +14,6 @@ const EXPLANATIONS: Record<Caller["source"], string> = {
   guest: "A key of this tab alone. Open a second tab to be a second user.",
   "object dev": "smt-node object dev signs for this page, and keeps the key.",
   development: "A development account. Everybody knows its key.",
-  wallet: "The key of this browser's wallet.",
   file: "The page forgets this key when you reload it.",
 };
 

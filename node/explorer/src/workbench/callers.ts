@@ -2,7 +2,6 @@
 // which key the user has selected.
 import { useMemo, useState } from "preact/hooks";
 import { addressOf, BrowserKey, Key, type Signer } from "../../../../sdk/typescript/src/index.js";
-import { storedKey } from "../money/key.js";
 import { connection, useAsked } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
 import { developed, devSigner, devStatus } from "./dev.js";
@@ -15,10 +14,9 @@ export interface Caller {
    * - `guest`: it was generated for this browser tab.
    * - `object dev`: the local server of `smt-node object dev` holds it and signs on request.
    * - `development`: it is one of the publicly known accounts of a development network.
-   * - `wallet`: the explorer's wallet has stored it in this browser.
    * - `file`: the user has opened a key file.
    */
-  source: "guest" | "object dev" | "development" | "wallet" | "file";
+  source: "guest" | "object dev" | "development" | "file";
   signer: Signer;
   address: string;
 }
@@ -34,11 +32,6 @@ async function openGuest(): Promise<AvailableKey> {
   const open = async () =>
     BrowserKey.open((sessionStorage["smt guest"] ??= `guest ${crypto.randomUUID()}`));
   return { name: "Guest", source: "guest", signer: await open().catch(Key.make) };
-}
-
-function walletKeys(): AvailableKey[] {
-  const signer = storedKey();
-  return signer ? [{ name: "Your wallet", source: "wallet", signer }] : [];
 }
 
 /** Returns the owner's key if `smt-node object dev` serves this object and signs as its owner. */
@@ -72,7 +65,6 @@ const choices = new Map<string, string>();
 async function findKeys(object: string, node: NodeInfo): Promise<AvailableKey[]> {
   const sources = await Promise.allSettled([
     (guest ??= openGuest()),
-    walletKeys(),
     developmentKeys(node),
     devServerKeys(object),
   ]);

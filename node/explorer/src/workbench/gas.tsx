@@ -26,7 +26,6 @@ import {
   SIMPLE_CALL_GAS,
   usualCost,
 } from "../gas.js";
-import { hasValue } from "../money/key.js";
 import { asError } from "../net.js";
 import {
   Address,
@@ -53,6 +52,7 @@ import {
   operationFetcher,
   isRegistry,
   mayInspect,
+  hasValue,
   useBench,
   useLive,
 } from "./bench.js";

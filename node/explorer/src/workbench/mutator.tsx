@@ -7,10 +7,16 @@ import { readCost } from "../../../../sdk/typescript/src/gas.js";
 import { unsigned } from "../../../../sdk/typescript/src/object.js";
 import { readOutcome } from "../../../../sdk/typescript/src/operation.js";
 import { callMemo, SENT_BYTES_MAX } from "../../../../sdk/typescript/src/payment.js";
-import { hasValue } from "../money/key.js";
 import { asError } from "../net.js";
 import { Duration, foreign, grouped, href, Id, Money } from "../ui.js";
-import { announceChange, makeCall, mayInspect, requirePinForKeyFile, useBench } from "./bench.js";
+import {
+  announceChange,
+  makeCall,
+  mayInspect,
+  requirePinForKeyFile,
+  hasValue,
+  useBench,
+} from "./bench.js";
 import { useReplay } from "./changes.js";
 import { type Method } from "./description.js";
 import { Failure } from "./failure.js";
@@ -74,8 +80,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     // This throws if a key from a file would sign for a genesis that the user has not chosen to
     // trust, except on a development network.
     requirePinForKeyFile(bench);
-    const isUsersOwn = caller.source === "wallet" || caller.source === "file";
-    if (isUsersOwn && !isProven) throw new SmtError("unproven", UNPROVEN);
+    if (caller.source === "file" && !isProven) throw new SmtError("unproven", UNPROVEN);
     const call = unsigned(address, method.id, values);
     if (amount > 0n) {
       if (call.arguments.length > SENT_BYTES_MAX)

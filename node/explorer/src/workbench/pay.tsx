@@ -3,12 +3,17 @@
 // `PaymentFailure`. The payer is always the caller: the key that the user has selected on the page.
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { useState } from "preact/hooks";
-import { type Payment, type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
-import { hasValue } from "../money/key.js";
-import { BrowserWallet } from "../money/open.js";
+import {
+  addressBytes,
+  type Payment,
+  type Plain,
+  SmtError,
+  Wallet,
+} from "../../../../sdk/typescript/src/index.js";
+import { OpenId } from "../../../../sdk/typescript/src/open-id.js";
 import { asError } from "../net.js";
 import { Card, Command, Foreign, href, Id, Money } from "../ui.js";
-import { announceChange, type Bench, requirePinForKeyFile, useBench } from "./bench.js";
+import { announceChange, type Bench, requirePinForKeyFile, hasValue, useBench } from "./bench.js";
 import { type Named } from "./description.js";
 import { Doc } from "./doc.js";
 import { Failure } from "./failure.js";
@@ -37,10 +42,21 @@ export async function pay(
       "invalid_value",
       "object dev signs no payments. Choose another caller, or open the owner's key file",
     );
-  const wallet = new BrowserWallet(connection, bench.network, caller.signer);
+  const wallet = new Wallet(connection, caller.signer);
   const missing = amount + (await wallet.fee()) - (await wallet.balance());
   if (missing > 0n && mayTopUp) await wallet.faucet(missing);
-  return wallet.payOnce(payee, amount, typeof memo === "string" ? utf8ToBytes(memo) : memo);
+  const bytes = typeof memo === "string" ? utf8ToBytes(memo) : memo;
+  const open = new OpenId(caller.address, { payee: addressBytes(payee), amount, memo: bytes });
+  const id = open.begin(await connection.newId(caller.address));
+  try {
+    const paid = await wallet.pay(payee, amount, { memo, id });
+    open.close(id);
+    return paid;
+  } catch (error) {
+    if (asError(error).final) open.close(id);
+    if (asError(error).details.signed === false) open.abandon(id);
+    throw error;
+  }
 }
 
 /** Renders a payment's error, and explains if the money is coming back or its fate is unknown. */

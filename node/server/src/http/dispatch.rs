@@ -438,6 +438,10 @@ impl Dispatcher {
         }))
     }
 
+    pub(super) fn genesis_hash(&self) -> smt_types::Digest {
+        self.handler.realm().genesis_hash
+    }
+
     /// Verifies the `login` field of a call, and returns the address of the key that signed it.
     fn verify_login(&self, login: &RawValue, caller: Caller<'_>) -> Result<Address, RpcError> {
         let text = request::string(Some(login))

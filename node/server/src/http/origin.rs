@@ -10,6 +10,7 @@
 //! `admin_*` methods, because the preflight response does not allow the `Authorization` header,
 //! which carries the admin token.
 
+use super::pages::WALLET_HOST;
 use axum::http::{HeaderMap, HeaderValue, header};
 use std::net::IpAddr;
 
@@ -31,16 +32,11 @@ pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
 /// them through the browser of a visitor in the local network.
 const PUBLIC_PATHS: [&str; 3] = ["/", "/ws", "/openrpc.json"];
 
-/// Checks that a request's `Host` and `Origin` headers are allowed. Returns the `Origin` header, if
-/// any, for the CORS headers of the response.
+/// Checks that a request's `Host` and `Origin` headers are allowed.
 ///
 /// # Errors
 /// `forbidden`, with the header and its value.
-pub fn check(
-    headers: &HeaderMap,
-    path: &str,
-    config: &RpcConfig,
-) -> Result<Option<HeaderValue>, RpcError> {
+pub fn check(headers: &HeaderMap, path: &str, config: &RpcConfig) -> Result<(), RpcError> {
     let mut hosts = headers.get_all(header::HOST).iter();
     let host = hosts.next().map(|value| value.to_str().unwrap_or("(not text)"));
     match host {
@@ -50,7 +46,7 @@ pub fn check(
         Some(_) if hosts.next().is_some() => {
             return Err(RpcError::new(ErrorKind::Forbidden, "the request has two Host headers"));
         }
-        Some(host) if !host_allowed(host, &config.allowed_hosts) => {
+        Some(host) if !host_allowed(host, &config.allowed_hosts) && !is_wallet(host, config) => {
             let name = without_port(host);
             return Err(RpcError::new(
                 ErrorKind::Forbidden,
@@ -82,7 +78,12 @@ pub fn check(
             ));
         }
     }
-    Ok(headers.get(header::ORIGIN).cloned())
+    Ok(())
+}
+
+/// Returns whether a request for `host` is one for the wallet of a development network.
+pub(super) fn is_wallet(host: &str, config: &RpcConfig) -> bool {
+    config.local_pages && without_port(host).eq_ignore_ascii_case(WALLET_HOST)
 }
 
 /// Returns the host and port of an origin, in the form that the `Host` header uses.

@@ -1,8 +1,9 @@
 //! Serves the files of the explorer, the web app that every node offers at `GET /`. The explorer
-//! uses the same API as all other clients.
+//! uses the same API as all other clients. A development network also serves the web wallet, at
+//! [`WALLET_HOST`].
 //!
-//! Its sources are in `node/explorer`, and `npm run build` there builds the files that are embedded
-//! here.
+//! Their sources are in `node/explorer`, and `npm run build` there builds the files that are
+//! embedded here.
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderValue, Response, StatusCode, header};
@@ -18,10 +19,14 @@ const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; 
                       font-src data:; img-src data:; connect-src 'self' http: https: ws: wss:; \
                       base-uri 'none'; form-action 'none'";
 
-/// The file name of the explorer's HTML page.
+/// The file name of the HTML page.
 pub const INDEX: &str = "index.html";
 
-/// A file of the explorer.
+/// The host name under which a development network serves the wallet. Browsers resolve it to this
+/// machine, and keep its storage apart from that of all other pages.
+pub const WALLET_HOST: &str = "wallet.localhost";
+
+/// A file of the explorer or the wallet.
 #[derive(Debug)]
 pub struct File {
     /// The file name, without any folder.
@@ -55,7 +60,14 @@ pub static FILES: [File; 6] = [
     embed!("smt-client.js", "text/javascript", "../../sdk/typescript/dist/smt-client.js"),
 ];
 
-/// Returns the explorer's page for hosting on a server other than a node.
+/// The wallet's files.
+pub static WALLET_FILES: [File; 3] = [
+    embed!(INDEX, "text/html; charset=utf-8", "../explorer/src/wallet/index.html"),
+    embed!("wallet.css", "text/css", "../explorer/dist/wallet.css"),
+    embed!("wallet.js", "text/javascript", "../explorer/dist/wallet.js"),
+];
+
+/// Returns the HTML page among `files`, for hosting on a server other than a node.
 ///
 /// Meta tags carry the security policy, the endpoint to call, and the genesis hash against which
 /// the page verifies the node's answers. When a node serves the page itself, the hash is omitted,
@@ -65,6 +77,7 @@ pub static FILES: [File; 6] = [
 /// tries out that object.
 #[must_use]
 pub fn standalone_page(
+    files: &[File],
     endpoint: Option<&str>,
     genesis: Option<Digest>,
     object: Option<&str>,
@@ -79,15 +92,30 @@ pub fn standalone_page(
             content.map(|content| format!("<meta name=\"{name}\" content=\"{content}\">\n")),
         );
     }
-    let page = find(INDEX).map(|file| String::from_utf8_lossy(file.bytes)).unwrap_or_default();
+    let page = String::from_utf8_lossy(find(files, INDEX).map_or(&[], |file| file.bytes));
     page.replacen("<title>", &(tags + "<title>"), 1)
 }
 
 /// Returns the response for the file at `path`, or `None` if there is no such file. A browser that
 /// has the current version cached gets `304 Not Modified`.
 pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
-    let file =
-        find(if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? })?;
+    let name = if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? };
+    respond(find(&FILES, name)?, request)
+}
+
+/// Returns the response for the wallet's file at `path`. The page is pinned to `genesis`, which
+/// changes with each development network, so browsers must not cache it.
+pub fn wallet_file(path: &str, request: &HeaderMap, genesis: Digest) -> Option<Response<Body>> {
+    let name = if path == "/" { INDEX } else { path.strip_prefix('/')? };
+    if name != INDEX {
+        return respond(find(&WALLET_FILES, name)?, request);
+    }
+    let mut response = respond(find(&WALLET_FILES, INDEX)?, &HeaderMap::new())?;
+    response.headers_mut().remove(header::ETAG);
+    Some(response.map(|_| standalone_page(&WALLET_FILES, None, Some(genesis), None).into()))
+}
+
+fn respond(file: &'static File, request: &HeaderMap) -> Option<Response<Body>> {
     let (tag, compressed) = file.prepared.get_or_init(|| prepare(file.bytes));
     let mut response = Response::builder()
         // The ETag is weak, because the plain and the gzipped response share it.
@@ -115,8 +143,8 @@ pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
     response.body(Body::from(bytes)).ok()
 }
 
-fn find(name: &str) -> Option<&'static File> {
-    FILES.iter().find(|file| file.name == name)
+fn find<'a>(files: &'a [File], name: &str) -> Option<&'a File> {
+    files.iter().find(|file| file.name == name)
 }
 
 /// Returns the ETag and the gzipped form of a file's content.
@@ -170,7 +198,7 @@ mod tests {
             lengths.push(sent.len());
         }
         assert!(
-            find("explorer.js").is_some() && lengths.iter().sum::<usize>() <= 600_000,
+            find(&FILES, "explorer.js").is_some() && lengths.iter().sum::<usize>() <= 600_000,
             "{lengths:?}"
         );
     }
@@ -204,7 +232,7 @@ mod tests {
 
     #[test]
     fn an_endpoint_cannot_leave_its_attribute() {
-        let page = standalone_page(Some("https://a/\"><b>&"), None, None);
+        let page = standalone_page(&FILES, Some("https://a/\"><b>&"), None, None);
         assert!(
             page.contains(r#"content="https://a/&quot;><b>&amp;">"#)
                 && !page.contains("name=\"smt-genesis\"")

@@ -432,26 +432,25 @@ async fn handle(
     client: Client,
     place: Option<Place>,
 ) -> Response<Body> {
-    let origin = match origin::check(
-        request.headers(),
-        request.uri().path(),
-        &peer.shared.dispatcher.config,
-    ) {
-        Ok(origin) => origin,
-        Err(error) => return error_response(StatusCode::FORBIDDEN, &error),
-    };
-    // A request without `Origin` needs no CORS headers. `OPTIONS` is a browser's preflight.
-    let Some(origin) = origin else { return route(request, peer, client, place).await };
-    let mut response = if request.method() == Method::OPTIONS {
+    let config = &peer.shared.dispatcher.config;
+    let checked = origin::check(request.headers(), request.uri().path(), config);
+    let origin = request.headers().get(header::ORIGIN).cloned();
+    // `OPTIONS` is a browser's preflight. A refused page gets it and the CORS headers too, because
+    // the browser would otherwise hide the refusal from it. The refusal is all that it can read.
+    let mut response = if request.method() == Method::OPTIONS && origin.is_some() {
         let mut response = Response::new(Body::empty());
         *response.status_mut() = StatusCode::NO_CONTENT;
         response.headers_mut().extend(origin::PREFLIGHT);
         response
+    } else if let Err(error) = checked {
+        error_response(StatusCode::FORBIDDEN, &error)
     } else {
         route(request, peer, client, place).await
     };
-    response.headers_mut().insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
-    response.headers_mut().append(header::VARY, header::HeaderValue::from_static("origin"));
+    if let Some(origin) = origin {
+        response.headers_mut().insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+        response.headers_mut().append(header::VARY, header::HeaderValue::from_static("origin"));
+    }
     response
 }
 
@@ -478,7 +477,7 @@ async fn route(
         "/readyz" if get => ready(shared),
         "/metrics" if get => serve_metrics(&client, shared).await,
         "/openrpc.json" if get => json_response(StatusCode::OK, openrpc::text()),
-        _ if get && let Some(file) = pages::file(&path, request.headers()) => {
+        _ if get && let Some(file) = page(shared, &path, request.headers()) => {
             match client.pay(PAGE_COST) {
                 Ok(()) => file,
                 Err(error) => error_response(StatusCode::TOO_MANY_REQUESTS, &error),
@@ -496,6 +495,17 @@ async fn route(
             let text = format!("there is no path {path:.80?}: send calls with POST /");
             error_response(StatusCode::NOT_FOUND, &RpcError::new(ErrorKind::InvalidRequest, text))
         }
+    }
+}
+
+/// Returns the response for a file of the explorer, or of the wallet if the request is for its
+/// host.
+fn page(shared: &Shared, path: &str, headers: &HeaderMap) -> Option<Response<Body>> {
+    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+    if origin::is_wallet(host, &shared.dispatcher.config) {
+        pages::wallet_file(path, headers, shared.dispatcher.genesis_hash())
+    } else {
+        pages::file(path, headers)
     }
 }
 

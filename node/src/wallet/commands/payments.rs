@@ -1,17 +1,24 @@
-//! `wallet send` for a public payee, and the payments that other commands make to objects. Each
-//! pays under a [request id](smt_wallet::ids), so repeating an interrupted command is safe.
+//! `wallet send` for a public payee or a request, and the payments that other commands make to
+//! objects. Each pays under a [request id](smt_wallet::ids), so repeating an interrupted command is
+//! safe.
 
 use super::outcome::{announce_fee, paid_report, patience, until_proven};
-use super::{Context, network_of, payee_of, payer_seed, signing_seed, silence};
-use crate::wallet::cli::{Send, Wait};
-use smt_base::output::{Failure, Report};
+use super::{Context, memo_text, network_of, payee_of, payer_seed, signing_seed, silence};
+use crate::wallet::cli::{Send, Sum, Wait, What};
+use serde_json::json;
+use smt_base::output::{Exit, Failure, Report, confirm, say};
 use smt_client::Stage;
+use smt_client::blocking::block_on;
 use smt_types::crypto::SecretKey;
-use smt_wallet::ids::{Once, Request};
+use smt_types::{Address, Amount};
+use smt_wallet::IntoFailure as _;
+use smt_wallet::assets;
+use smt_wallet::ids::{CALL, Once, Request};
 use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
+use smt_wallet::request::WalletRequest;
 use smt_wallet::secret::{PassphraseSource, Seed};
 use smt_wallet::send::{Sender, Terms, failed};
 use std::path::Path;
@@ -30,14 +37,13 @@ pub(crate) fn signing_key(
 
 /// Runs `wallet send` for a public payee: makes a payment or continues an earlier one, and waits
 /// until the payment reaches the requested stage.
-pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
+pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Report, Failure> {
     let network = network_of(context, flags)?;
-    let payee = payee_of(&context.keyring(&network), &flags.what.to)?;
+    let payee = payee_of(&context.keyring(&network), &what.to)?;
     announce_fee(&network);
     let key =
         SecretKey::from_seed(*payer_seed(&context.keyring(&network), &flags.payer)?.as_bytes());
-    let terms =
-        Terms { payee, amount: flags.what.amount.amount(), memo: flags.what.memo.clone().into() };
+    let terms = Terms { payee, amount: what.amount.amount(), memo: what.memo.clone().into() };
     let (wait, timeout) = patience(&flags.until, &payee);
     let (sender, request) = begin(&network, &context.remote, &key, (&terms, &flags.once), timeout)?;
     let paid = sender.pay(&key, &request, &terms, |paid| terms.are_met_by(paid), wait.into());
@@ -84,4 +90,71 @@ fn begin<'a>(
     let sender = Sender::new(remote, network, key.public().address(), timeout)?;
     let request = sender.begin(terms.describe(network), once)?;
     Ok((sender, request))
+}
+
+/// Runs `wallet send REQUEST`: shows what a [`WalletRequest`] asks for, and does it if the user
+/// agrees.
+pub(super) fn send_requested(context: &Context, mut flags: Send) -> Result<Report, Failure> {
+    let request = WalletRequest::parse(flags.request.as_deref().unwrap_or_default())?;
+    flags.once.id = request.signed_id().map(|id| id.to_string());
+    if flags.once.id.is_some() && flags.once.again {
+        let text = "this request has an id, so it cannot be paid again";
+        return Err(Failure::text(Exit::Usage, "usage", text));
+    }
+    let has_money = request.amount > Amount::ZERO;
+    let start = if has_money { Terms::start(Some(request.amount)) } else { CALL.to_owned() };
+    let once = flags.once.clone();
+    // An early failure must not look final if an earlier command may have signed.
+    fulfil(context, &request, flags).map_err(|failure| once.guard(&context.dir, &start, failure))
+}
+
+fn fulfil(context: &Context, request: &WalletRequest, flags: Send) -> Result<Report, Failure> {
+    let network = context.network(flags.genesis_hash)?;
+    let now_us = request.payee.map_or(Ok(0), |payee| now_us(context, &network, payee))?;
+    request.check(&network, now_us)?;
+    if let Some(asset) = request.asset {
+        context.check_asset(&asset)?;
+        say(&format!("The request adds {} to your list of assets.", network.show(&asset)));
+    }
+    let report = match request.payee {
+        Some(_) if request.call.is_some() => {
+            (context.objects.call)(&context.choice, &context.remote, request, flags)?
+        }
+        Some(payee) => pay_requested(context, request, network.show(&payee), &flags)?,
+        None => {
+            confirm("Add it?", flags.yes)?;
+            request.asset.map_or(Ok(()), |asset| assets::add(&network, &asset))?;
+            return Ok(Report::new("added; `smt-node wallet balance` shows it", json!({})));
+        }
+    };
+    // The money has moved, so a failure here must not make the command look failed.
+    if let Some(Err(failure)) = request.asset.map(|asset| assets::add(&network, &asset)) {
+        say(&format!("warning: the asset was not added: {}", failure.message));
+    }
+    Ok(report)
+}
+
+/// Returns the later of this machine's time and the certified time of the shard of `address`.
+fn now_us(context: &Context, network: &Network, address: Address) -> Result<u64, Failure> {
+    let connection = context.remote.connection().map_err(smt_client::Error::into_failure)?;
+    Ok(block_on(connection.new_id(smt_client::Address::new(network.hrp(), address))).time_us())
+}
+
+fn pay_requested(
+    context: &Context,
+    WalletRequest { amount, memo, .. }: &WalletRequest,
+    to: String,
+    flags: &Send,
+) -> Result<Report, Failure> {
+    if *amount == Amount::ZERO {
+        let text = format!("the request leaves the amount to you: use --to {to} --amount UNITS");
+        return Err(Failure::text(Exit::Usage, "usage", text));
+    }
+    let fee = context.network(None)?.fee();
+    say(&format!(
+        "The request pays {amount}, and a fee of {fee}, to {to}{}",
+        memo_text(memo.as_bytes())
+    ));
+    confirm("Pay?", flags.yes)?;
+    send(context, flags, &What { to, amount: Sum::Of(*amount), memo: memo.clone() })
 }

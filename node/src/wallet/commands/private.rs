@@ -32,7 +32,7 @@ pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failur
 }
 
 /// Runs `wallet send` for a payee with a private address, and pays from the private balance.
-pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
+pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Report, Failure> {
     if flags.until.wait == Some(Wait::Proven) {
         return Err(Failure::text(
             Exit::Usage,
@@ -43,17 +43,11 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let timeout = flags.until.timeout.map_or(Timeout::USUAL, |seconds| Timeout { seconds });
     // `network_of` checks the network against `--genesis-hash` and `--network-id`.
     let node = node_of(context, network_of(context, flags)?, timeout)?;
-    let (found, payee) = PrivateAddress::parse(&flags.what.to)
+    let (found, payee) = PrivateAddress::parse(&what.to)
         .map_err(|error| bad_address(format!("not a private address: {error}")))?;
     // The address's prefix, `found`, must be the network's prefix (its `hrp`).
     check_prefix(found, node.network().hrp(), "the private address")?;
-    pay(
-        context,
-        &node,
-        (&flags.payer, None),
-        request(payee.to_bech32(found), &flags.what),
-        &flags.once,
-    )
+    pay(context, &node, (&flags.payer, None), request(payee.to_bech32(found), what), &flags.once)
 }
 
 /// Runs `wallet unshield`: pays a public address from the private balance.
@@ -68,7 +62,7 @@ pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Fa
             "warning: everybody will see that the key of --gas-from has made this withdrawal, and \
              any merges of notes for it",
         );
-        (context.pool.buy_gas)(&context.choice, &node, &NetworkPool::of(&node)?, flags)
+        (context.objects.buy_gas)(&context.choice, &node, &NetworkPool::of(&node)?, flags)
     };
     let is_free = node.network().genesis().limits.prices.is_none();
     if flags.gas_from.is_some() && is_free {
@@ -160,7 +154,7 @@ pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> 
         Pool::Create(flags) => {
             let node = node(context, flags.timeout)?;
             let pool = NetworkPool::of(&node)?;
-            (context.pool.create)(&context.choice, &node, &pool, Some(flags))?;
+            (context.objects.create_pool)(&context.choice, &node, &pool, Some(flags))?;
             report::pool(&node, &pool)
         }
         Pool::MakeKey { out } => {
@@ -189,7 +183,7 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
                  you nothing");
             // `quietly` hides the progress messages, and `None` stands for the absent flags of
             // `wallet pool create`.
-            quietly(|| (context.pool.create)(&context.choice, node, &pool, None))?;
+            quietly(|| (context.objects.create_pool)(&context.choice, node, &pool, None))?;
         }
         false => {
             let text = "the node says that nobody has created the network's pool yet; anybody who \

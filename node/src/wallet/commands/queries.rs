@@ -4,7 +4,9 @@
 //! *History* here means the list of one account's payments, which a node serves in pages, newest
 //! first.
 
-use super::{Context, NO_KEYS, account_of, account_or_only_key, call_text, memo_text};
+use super::{
+    Context, NO_KEYS, account_of, account_or_only_key, call_text, memo_text, parse_address,
+};
 use crate::wallet::cli::{Balance, History};
 use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
@@ -19,7 +21,7 @@ use smt_types::proof::HistoryReceipt;
 use smt_types::{Address, Canonical as _, Digest, Receipt};
 use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
-use smt_wallet::receipts;
+use smt_wallet::{assets, receipts};
 use std::collections::BTreeMap;
 
 /// Runs `wallet balance`: shows the balance of each given account, or by default of every key in
@@ -38,16 +40,48 @@ pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Fail
         };
         flags.accounts.iter().map(find).collect::<Result<_, _>>()?
     };
+    for asset in &flags.remove_asset {
+        assets::remove(&network, &parse_address(network.hrp(), asset)?)?;
+    }
+    for asset in &flags.add_asset {
+        let asset = parse_address(network.hrp(), asset)?;
+        context.check_asset(&asset)?;
+        assets::add(&network, &asset)?;
+    }
     let (mut lines, mut values) = (Vec::new(), Vec::new());
     for (label, address) in &accounts {
-        let (line, value) = one_balance(context, &network, label, address)?;
+        let (line, mut value) = one_balance(context, &network, label, address)?;
+        let (held, assets): (Vec<_>, Vec<_>) = holdings(context, &network, address).unzip();
+        value.as_object_mut().and_then(|fields| fields.insert("assets".into(), assets.into()));
         lines.push(line);
+        lines.extend(held);
         values.push(value);
     }
     if lines.is_empty() {
         lines.push(NO_KEYS.into());
     }
     Ok(Report::new(lines.join("\n"), json!({ "network": network.id().0, "accounts": values })))
+}
+
+/// Fetches what `holder` has of each listed asset, as a line of text and as JSON. An asset that
+/// fails gets its error instead, so that it cannot hide the others.
+fn holdings(
+    context: &Context,
+    network: &Network,
+    holder: &Address,
+) -> impl Iterator<Item = (String, Value)> {
+    assets::list(network).into_iter().map(move |asset| {
+        let address = network.show(&asset);
+        let (text, json) =
+            match (context.objects.holding)(&context.choice, &context.remote, &asset, holder) {
+                Ok(held) => (held.human, held.json),
+                Err(failure) => (
+                    format!("unknown, because {}", failure.message),
+                    json!({ "asset": address, "error": failure.kind }),
+                ),
+            };
+        (format!("  {address}  {}", one_line(&text)), json)
+    })
 }
 
 /// Fetches an account's balance, its next seq, and the incoming payments that it cannot spend yet.

@@ -182,7 +182,7 @@ class Testnet:
             node.admin(find(r"smt-node (init --first-start) --state", page))
             shards.setdefault(seat["shard"], []).append(node)
             self.bootnodes[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
-        flags = find(r"\$ run (--faucet-key .*) --state", page)
+        flags = find(r"\$ .*run (--faucet-key .*) --state", page)
         self.follower = Node("faucet", ada, f"{_run(page)} {flags}", "state/faucet", 9500)
         # So each stranger has an address of their own at the follower, with the usual limits.
         self.follower.settings = {"SMT_RPC_PROXIES": self.attackers.host}
