@@ -7,8 +7,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// The content of one slot of the cache: a key with its value, or `None` if the slot is empty.
 type Entry<V> = Option<([u8; 32], V)>;
 
-/// A direct-mapped cache: a fixed number of slots, each with its own lock. The first bytes of a key
-/// choose its slot, and a new key evicts the slot's previous entry.
+/// A cache with a fixed number of slots, each with its own lock. The first bytes of a key choose two
+/// slots, so that few keys compete while the cache has room. If both are taken, a new key evicts the
+/// entry in the first.
 ///
 /// A look-up compares the whole key, so an attacker cannot make the cache return another key's
 /// value. Flooding the cache only evicts entries, which is no worse than having no cache.
@@ -21,34 +22,39 @@ impl<V: Clone> Cache<V> {
         Cache(std::iter::repeat_with(Mutex::default).take(slots).collect())
     }
 
-    /// Locks and returns the slot that `key` maps to, or `None` if the cache has no slots.
-    fn slot(&self, key: &[u8; 32]) -> Option<MutexGuard<'_, Entry<V>>> {
-        let [a, b, c, d, e, f, g, h, ..] = *key;
-        let first = u64::from_le_bytes([a, b, c, d, e, f, g, h]);
-        let index =
-            first.checked_rem(self.0.len() as u64).and_then(|index| usize::try_from(index).ok());
-        // A poisoned lock is safe to use: an entry is replaced in one assignment, so a panic cannot
-        // leave it half written.
-        index
-            .and_then(|index| self.0.get(index))
-            .map(|slot| slot.lock().unwrap_or_else(PoisonError::into_inner))
+    /// Locks the slots that `key` maps to, one at a time. A cache without slots yields nothing.
+    fn slots(&self, key: &[u8; 32]) -> impl Iterator<Item = MutexGuard<'_, Entry<V>>> {
+        key.as_chunks().0.iter().take(2).filter_map(|word| {
+            let index = u64::from_le_bytes(*word).checked_rem(self.0.len() as u64)?;
+            let slot = self.0.get(usize::try_from(index).ok()?)?;
+            // A poisoned lock is safe to use: an entry is replaced in one assignment, so a panic
+            // cannot leave it half written.
+            Some(slot.lock().unwrap_or_else(PoisonError::into_inner))
+        })
+    }
+
+    /// Locks the slot that holds `key`, if there is one.
+    fn slot_of(&self, key: &[u8; 32]) -> Option<MutexGuard<'_, Entry<V>>> {
+        self.slots(key).find(|slot| slot.as_ref().is_some_and(|(held, _)| held == key))
     }
 
     /// Returns the cached value for `key`, if there is one.
     #[must_use]
     pub fn held(&self, key: &[u8; 32]) -> Option<V> {
-        let slot = self.slot(key)?;
-        slot.as_ref().filter(|(held, _)| held == key).map(|(_, value)| value.clone())
+        self.slot_of(key)?.as_ref().map(|(_, value)| value.clone())
     }
 
     /// Removes and returns the cached value for `key`, if there is one.
     pub fn take(&self, key: &[u8; 32]) -> Option<V> {
-        self.slot(key)?.take_if(|(held, _)| held == key).map(|(_, value)| value)
+        // Empty both slots, because two threads that hold a key at once can each fill one.
+        let taken = self.slots(key).map(|mut slot| slot.take_if(|(held, _)| held == key));
+        taken.fold(None, Option::or).map(|(_, value)| value)
     }
 
-    /// Caches `value` for `key`, evicting the slot's previous entry.
+    /// Caches `value` for `key`, which may evict another entry.
     pub fn hold(&self, key: &[u8; 32], value: V) {
-        if let Some(mut slot) = self.slot(key) {
+        let slot = self.slot_of(key).or_else(|| self.slots(key).find(|slot| slot.is_none()));
+        if let Some(mut slot) = slot.or_else(|| self.slots(key).next()) {
             *slot = Some((*key, value));
         }
     }
@@ -83,6 +89,21 @@ mod tests {
             assert_eq!(cache.get(&key, || last), last);
             assert_eq!(cache.get(&key, || unreachable!("remembered")), last);
         }
+    }
+
+    #[test]
+    fn a_cache_that_is_half_full_has_lost_few_keys() {
+        let cache = Cache::new(2_000);
+        let keys = (0..1_000u32).map(|number| *blake3::hash(&number.to_le_bytes()).as_bytes());
+        keys.clone().for_each(|key| cache.hold(&key, ()));
+        assert!(keys.filter_map(|key| cache.take(&key)).count() > 900);
+    }
+
+    #[test]
+    fn a_key_in_both_its_slots_is_taken_once() {
+        let (cache, key) = (Cache::new(7), std::array::from_fn(|at| u8::from(at == 0)));
+        cache.slots(&key).for_each(|mut slot| *slot = Some((key, ())));
+        assert_eq!([cache.take(&key), cache.take(&key)], [Some(()), None]);
     }
 
     #[test]

@@ -274,9 +274,8 @@ impl Multiples {
 /// The precomputed multiples of the base point.
 static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::new(ED25519_BASEPOINT_POINT));
 
-/// The precomputed multiples of committee members' keys. A [`Cache`] would not do, because it is
-/// direct-mapped: two colliding keys would keep evicting each other, and recomputing the multiples
-/// takes milliseconds.
+/// The precomputed multiples of committee members' keys. A [`Cache`] would not do, because
+/// colliding keys would keep evicting each other, and recomputing the multiples takes milliseconds.
 static MEMBERS: Mutex<BTreeMap<PublicKey, Arc<Multiples>>> = Mutex::new(BTreeMap::new());
 
 /// The maximum number of keys in [`MEMBERS`].

@@ -250,7 +250,13 @@ pub fn hasher(domain: Domain) -> blake3::Hasher {
 /// Hashes the canonical form of `value` in `domain`.
 #[must_use]
 pub fn hash_of<T: BorshSerialize + ?Sized>(domain: Domain, value: &T) -> Digest {
-    hash(domain, &crate::codec::to_bytes(value))
+    // Most values are as short as a payment, and need no allocation.
+    let mut short = std::io::Cursor::new([0; 256]);
+    let length = value.serialize(&mut short).ok().and(usize::try_from(short.position()).ok());
+    match length.and_then(|length| short.get_ref().get(..length)) {
+        Some(bytes) => hash(domain, bytes),
+        None => hash(domain, &crate::codec::to_bytes(value)),
+    }
 }
 
 #[cfg(test)]

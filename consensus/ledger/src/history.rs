@@ -111,7 +111,7 @@ impl Transactions {
     /// Adds the records with these keys. Returns `None` if the count would exceed 2^32 − 1.
     pub fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
         // The key already commits to the record, so the leaf's value is only a constant marker.
-        let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF.to_vec(), sum: 0 }));
+        let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF, sum: 0 }));
         let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();
         // A faulty shard can send the same credit twice, which gives two equal keys. A cut's
         // records are added over several calls, and we notice the duplicate only if both copies
@@ -125,7 +125,11 @@ impl Transactions {
 
     /// Inserts `leaves` into the trie, and adds `count` to the number of transactions. Returns
     /// `None` if the trie rejects the leaves or the number overflows.
-    fn add_leaves(&mut self, leaves: &[(Key, Option<Leaf>)], count: usize) -> Option<()> {
+    fn add_leaves<V: AsRef<[u8]> + Sync>(
+        &mut self,
+        leaves: &[(Key, Option<Leaf<V>>)],
+        count: usize,
+    ) -> Option<()> {
         self.trie.update(leaves).ok()?;
         self.count = self.count.checked_add(u32::try_from(count).ok()?)?;
         Some(())

@@ -143,9 +143,11 @@ impl Base<'_> {
         gas_fees: Amount,
     ) -> Result<Plan, CutError> {
         let slots = self.slots(value, payments)?;
+        let parcels = credits.iter().flat_map(|(_, parcels)| parcels);
+        let incoming: usize = parcels.map(|parcel| parcel.credits().len()).sum();
         let mut planner = Planner {
             base: self,
-            changes: Vec::with_capacity(slots.len().saturating_mul(2)),
+            changes: Vec::with_capacity(slots.len().saturating_mul(2).saturating_add(incoming)),
             links: BTreeMap::new(),
             outgoing: BTreeMap::new(),
             for_objects: Vec::new(),

@@ -10,7 +10,7 @@
 //! contain all accounts. The old row is then deleted. This is a fuzzy checkpoint, as in ARIES
 //! (Mohan et al., 1992).
 //!
-//! For each changed account, a cut writes 48 bytes for that account and 48 for a swept one,
+//! For each changed account, a cut writes 48 bytes for that account and at most 48 for a swept one,
 //! whatever the size of the state. Loading reads about twice the size of the state, and uses the
 //! newest value of each account.
 //!
@@ -87,7 +87,8 @@ impl Cursor {
             .current()
             .iter_from(self.next.0)
             .map(|(key, entry)| (Address(*key), read(entry.value)));
-        let swept = ahead.by_ref().take(count).collect();
+        let mut swept = Vec::with_capacity(count.min(trie.len()));
+        swept.extend(ahead.by_ref().take(count));
         *self = match ahead.next() {
             Some((next, _)) => Cursor { next, ..*self },
             None => Cursor { next: Address::default(), ..self.a_lap_later() },
@@ -173,8 +174,15 @@ impl Saved {
         // Sweep at least as many accounts as have changed. Otherwise, new accounts could appear
         // ahead of the cursor faster than it moves. The lap would then never end, and no row would
         // be deleted.
-        let swept = cursor.sweep(trie, changed.len().max(SWEEP_MIN));
-        writes.push(put(side.accounts(), row_key(*end), &(cursor, [changed, &swept].concat())));
+        let mut accounts = cursor.sweep(trie, changed.len().max(SWEEP_MIN));
+        // Both lists are ascending, so one pass finds the accounts that are in both.
+        let mut ahead = changed.iter().map(|(address, _)| address).peekable();
+        accounts.retain(|(swept, _)| {
+            while ahead.next_if(|address| *address < swept).is_some() {}
+            ahead.peek() != Some(&swept)
+        });
+        accounts.extend_from_slice(changed);
+        writes.push(put(side.accounts(), row_key(*end), &(cursor, accounts)));
         *end = end.saturating_add(1);
         self.cursors.push_back(cursor);
         while self.cursors.pop_front_if(|oldest| oldest.a_lap_later() <= cursor).is_some() {

@@ -286,6 +286,9 @@ pub enum Unordered {
     NotVoting(String),
 }
 
+/// The id, the payee and the amount of a payment from another shard.
+pub type IncomingPayment = (PaymentId, Address, Amount);
+
 /// A notification for waiting clients and for indexes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
@@ -314,27 +317,11 @@ pub enum Event {
         /// The reason for giving it up.
         reject: Reject,
     },
-    /// A credit from another shard has entered a balance.
-    Credited {
-        /// The payment's id.
-        id: PaymentId,
-        /// The payee.
-        payee: Address,
-        /// The amount, in base units.
-        amount: Amount,
-        /// The epoch of this shard whose cut consumed the credit.
-        epoch: Epoch,
-    },
-    /// A certified header of another shard proves a payment to one of our accounts, which no cut
-    /// here has credited yet.
-    Incoming {
-        /// The payment's id.
-        id: PaymentId,
-        /// The payee.
-        payee: Address,
-        /// The amount, in base units.
-        amount: Amount,
-    },
+    /// The cut of this epoch has added payments from other shards to their payees' balances.
+    Credited(Epoch, Vec<IncomingPayment>),
+    /// A certified header of another shard proves payments to our accounts, which no cut here has
+    /// credited yet.
+    Incoming(Vec<IncomingPayment>),
     /// An applied record has arrived after the cut of its batch, and may have completed a receipt.
     LateRecord,
     /// A cut was decided and executed.

@@ -2,8 +2,8 @@
 //!
 //! The index consists of *rows*, which are key-value pairs in the store. A payment has one row for
 //! its id, one for its request id, and one in the *account history* of its payer and of its payee.
-//! Credits and fees have similar rows. An operator can turn account histories off
-//! ([`Params::account_histories`](crate::Params)).
+//! They point to the payment in its batch, which has one more row. Credits and fees have similar
+//! rows. An operator can turn account histories off ([`Params::account_histories`](crate::Params)).
 //!
 //! Writing all those rows together with a cut would delay the writes that follow. So they are
 //! written later:
@@ -28,6 +28,7 @@ use smt_types::{
     Address, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, SignedPayment, Slot,
 };
 use std::collections::VecDeque;
+use std::hint::black_box;
 
 /// The size limit of a manifest, in bytes. It covers the payments and credits of the largest cut.
 const MAX_MANIFEST_BYTES: usize = 512 << 20;
@@ -105,7 +106,8 @@ impl Manifest {
 #[must_use]
 pub fn is_deferrable(write: &Write) -> bool {
     match write.column {
-        Column::Payment | Column::History | Column::Credited | Column::Indexed => true,
+        Column::Payment | Column::History | Column::Credited => true,
+        Column::CutBatch | Column::Indexed => true,
         Column::Unindexed => write.value.is_none(),
         // A request id is deleted together with the write that raises the floor.
         Column::Request => write.value.is_some(),
@@ -114,10 +116,12 @@ pub fn is_deferrable(write: &Write) -> bool {
 }
 
 /// A compact description of an index row that is still to be written. The first field is an index
-/// into a list of `UnindexedCut`: `payments` for the first four variants, `credits` for the next
-/// two, and otherwise `paid`.
+/// into a list of `UnindexedCut`: `batches` for the first variant, `payments` for the next four,
+/// `credits` for the next two, and otherwise `paid`.
 #[derive(Clone, Copy, Debug)]
 enum Row {
+    /// The row that maps a batch's number in the cut to its header digest.
+    Batch(u16),
     /// The row that maps a payment's id to its batch and epoch.
     Payment(u32),
     /// The row that maps a payment's request id to the payment.
@@ -345,23 +349,35 @@ impl UnindexedCut {
         let left = rows.partition_point(|(key, _)| Some(*key) > last);
         // Load the payments into the CPU cache first, because the rows visit them in random order.
         // `Table::prefetch` explains why this is faster.
-        let touch = |row: &Row| match row {
-            Row::Payment(number) | Row::Payee(number) => {
-                self.payments.get(*number as usize).copied()
+        for (_, row) in rows.iter().skip(left) {
+            match *row {
+                Row::Payment(number) | Row::Payee(number) | Row::Request(number) => {
+                    black_box(self.payments.get(number as usize).copied());
+                }
+                Row::Credit(number) | Row::CreditPayee(number, _) => {
+                    black_box(self.credits.get(number as usize).copied());
+                }
+                _ => {}
             }
-            _ => None,
-        };
-        rows.iter().skip(left).for_each(|(_, row)| _ = std::hint::black_box(touch(row)));
+        }
         rows.drain(left..).rev().filter_map(|(_, row)| self.row(row)).for_each(write);
         self.unwritten = Some(rows);
         left == 0
+    }
+
+    /// Returns about how many rows the cut has, so that their list need not grow.
+    fn row_count(&self) -> usize {
+        let halves = self.payments.len().saturating_mul(2).saturating_add(self.credits.len());
+        halves.saturating_mul(2).saturating_add(self.batches.len()).saturating_add(2)
     }
 
     /// Returns all rows of the cut, each with a sort key: its column and the first seven bytes of
     /// its id or address. A store writes sorted keys much faster. The order is descending, because
     /// slices are taken from the end.
     fn rows(&self) -> Vec<(u64, Row)> {
-        let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(4));
+        let mut rows = Vec::with_capacity(self.row_count());
+        // The batches sort first, because the other rows cannot be read without them.
+        rows.extend((0..).zip(&self.batches).map(|(number, _)| (0, Row::Batch(number))));
         let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
             if self.has_histories || column != Column::History {
                 rows.push((u64::from_be_bytes([column as u8, a, b, c, d, e, f, g]), row));
@@ -414,12 +430,16 @@ impl UnindexedCut {
         let credited = |id: PaymentId| stored::put(Column::Credited, id.0.0.to_vec(), &epoch);
         let payment = |number: u32| {
             let payment = self.payments.get(number as usize)?;
-            Some((payment, self.position_of(payment)?))
+            Some((payment, payment.position))
         };
         Some(match row {
+            Row::Batch(number) => {
+                let digest = self.batches.get(usize::from(number))?;
+                stored::put(Column::CutBatch, stored::cut_batch_key(epoch, number), digest)
+            }
             Row::Payment(number) => {
                 let (payment, (batch, index)) = payment(number)?;
-                stored::put(Column::Payment, payment.id.0.0.to_vec(), &(batch, index, epoch))
+                stored::put(Column::Payment, payment.id.0.0.to_vec(), &(epoch, batch, index))
             }
             Row::Request(number) => {
                 let (payment, _) = payment(number)?;
@@ -652,7 +672,7 @@ mod tests {
             });
             slices += 1;
         }
-        assert_eq!(keys.len(), 4 * 5_000 + 2);
+        assert_eq!(keys.len(), 4 * 5_000 + 3);
         assert!(slices > 9 && !is_deferrable(&cut.write(Column::Unindexed)));
     }
 }

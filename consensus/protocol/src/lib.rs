@@ -75,7 +75,9 @@ pub mod verify;
 
 pub use certify::mempool::{BURST_MAX, RESERVE, ROOM_MIN};
 pub use config::{Config, Network, Params};
-pub use effect::{Done, Effect, Effects, Event, Ignored, Input, Reject, Stage, Unordered};
+pub use effect::{
+    Done, Effect, Effects, Event, Ignored, IncomingPayment, Input, Reject, Stage, Unordered,
+};
 pub use ports::{Column, Ledger, Reader, Snapshot, Write};
 pub use queries::Found;
 pub use replica::Replica;

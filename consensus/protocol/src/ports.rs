@@ -133,7 +133,7 @@ Certificate = 4,
     Link = 28,
     /// The ledger: fixed keys → history root and other scalars of the newest cut.
     LedgerMeta = 29,
-    /// payment id → (header digest, index, epoch of its cut).
+    /// payment id → (epoch of its cut, number of its batch in `CutBatch`, index in that batch).
     Payment = 30,
     /// The account histories: (address, epoch, whether paid or received, number) → a payment's
     /// batch and index, or a credit.
@@ -198,6 +198,9 @@ Certificate = 4,
     /// The ledger: the low byte of an epoch → the values that this cut has replaced. The row is
     /// deleted once the cut's header is certified.
     Undo = 53,
+    /// (epoch, number of a batch among those of that cut) big endian → header digest. The three
+    /// rows of a payment in `Payment` and `History` need only the number that way.
+    CutBatch = 54,
 }
 }
 

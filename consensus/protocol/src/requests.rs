@@ -108,7 +108,13 @@ impl Recent {
 
     /// Records a use. One that is in no cut may be undone, so it never replaces one that is.
     fn insert(&mut self, key: RequestKey, new: Use) {
-        let ids = self.seconds.entry(second(key.time_us())).or_default();
+        let second = second(key.time_us());
+        if !self.seconds.contains_key(&second) {
+            // A second usually has about as many ids as the one before, and growing is expensive.
+            let expected = self.seconds.get(&second.saturating_sub(1)).map_or(0, Table::len);
+            self.seconds.entry(second).or_default().reserve(expected);
+        }
+        let ids = self.seconds.entry(second).or_default();
         let used = ids.entry(key).or_insert_with(|| {
             self.len = self.len.saturating_add(1);
             new

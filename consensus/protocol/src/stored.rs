@@ -171,9 +171,9 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
 /// payment is stored once.
 #[derive(Clone, Debug, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub enum HistoryRow {
-    /// A payment of this shard, by its batch's header digest and its index there. The tag on disk
-    /// is 0.
-    Payment(Digest, u16),
+    /// A payment of this shard, by the number of its batch ([`cut_batch`]) and its index there. The
+    /// tag on disk is 0.
+    Payment(u16, u16),
     /// A credit from another shard, by its source and number. The tag on disk is 1.
     Credit(ShardAddress, u64),
     /// A payment made by an object of this shard. No batch contains it, so the row does. The tag on
@@ -604,7 +604,19 @@ pub fn seen(reader: &dyn Reader, replica: ReplicaIndex) -> Option<CutVote> {
 /// batch, and the epoch of its cut.
 #[must_use]
 pub fn payment(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
-    get(reader, Column::Payment, &id.0.0)
+    let (epoch, batch, index) = get(reader, Column::Payment, &id.0.0)?;
+    Some((cut_batch(reader, epoch, batch)?, index, epoch))
+}
+
+/// Returns the key of a batch in [`Column::CutBatch`].
+pub(crate) fn cut_batch_key(epoch: Epoch, number: u16) -> Vec<u8> {
+    [&epoch.0.to_be_bytes()[..], &number.to_be_bytes()].concat()
+}
+
+/// Returns the header digest of the batch that has this `number` among those of an indexed cut.
+#[must_use]
+pub fn cut_batch(reader: &dyn Reader, epoch: Epoch, number: u16) -> Option<Digest> {
+    get(reader, Column::CutBatch, &cut_batch_key(epoch, number))
 }
 
 /// Looks up a payment whose slot a cut has voided. Returns that slot, and the epoch of that cut.

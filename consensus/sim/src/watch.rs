@@ -369,31 +369,30 @@ impl Watch {
                     Stage::Received => Ok(()),
                 })
             }
-            Event::Incoming { id, payee, .. } | Event::Credited { id, payee, .. }
-                if !node.shard.contains(payee) =>
+            Event::Incoming(credits) | Event::Credited(_, credits)
+                if let Some((id, ..)) =
+                    credits.iter().find(|(_, payee, _)| !node.shard.contains(payee)) =>
             {
                 Err((routes::NAME, format!("{node} reports {id}, which it only passes on")))
             }
-            Event::Credited { id, payee, amount, epoch } => {
-                let known = self.model.credited.get(id).copied();
-                let paid = self.payments.get(id).map(|p| (p.payment.payee, p.payment.amount));
-                let paid = paid.or(self
-                    .model
-                    .objects
-                    .sent
-                    .get(id)
-                    .map(|credit| (credit.payee, credit.amount)));
-                hold!(
-                    "6 exactly-once credit",
-                    known == Some((node.shard, *epoch)),
-                    "{node} credits {id} at {epoch}, the cuts say {known:?}"
-                );
-                hold!(
-                    "6 exactly-once credit",
-                    paid == Some((*payee, *amount)),
-                    "{node} credits {id} otherwise than it was signed"
-                );
-                Ok(())
+            Event::Credited(epoch, credits) => {
+                credits.iter().try_for_each(|(id, payee, amount)| {
+                    let known = self.model.credited.get(id).copied();
+                    let paid = self.payments.get(id).map(|p| (p.payment.payee, p.payment.amount));
+                    let sent = self.model.objects.sent.get(id);
+                    let paid = paid.or(sent.map(|credit| (credit.payee, credit.amount)));
+                    hold!(
+                        "6 exactly-once credit",
+                        known == Some((node.shard, *epoch)),
+                        "{node} credits {id} at {epoch}, the cuts say {known:?}"
+                    );
+                    hold!(
+                        "6 exactly-once credit",
+                        paid == Some((*payee, *amount)),
+                        "{node} credits {id} otherwise than it was signed"
+                    );
+                    Ok(())
+                })
             }
             Event::Evidence(evidence, replica) => Err(accused(node, evidence.kind(), *replica)),
             Event::NotVoting(reason)

@@ -13,7 +13,7 @@
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
 use crate::request::{BadRequestId, RequestId};
-use crate::{Address, Amount, Canonical, NetworkId, PublicKey, Seq, Signature};
+use crate::{Address, Amount, NetworkId, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
@@ -302,6 +302,6 @@ impl SignedPayment {
     /// signature, so that a batch with an invalid signature is evidence against its gateway.
     #[must_use]
     pub fn leaf(&self) -> Digest {
-        hash::hash(Domain::BatchLeaf, &self.to_bytes())
+        hash::hash_of(Domain::BatchLeaf, self)
     }
 }

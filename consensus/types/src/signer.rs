@@ -8,6 +8,7 @@ use crate::crypto::{Field, JubKeyCache, JubSecretKey, KeyCache, SecretKey};
 use crate::{
     Digest, JubPublicKey, JubSignature, PublicKey, ReplicaKeys, Signature, SnapshotHeader,
 };
+use std::sync::LazyLock;
 
 /// Signs with the two keys of one replica: an ed25519 key for all records, and a BabyJubJub key for
 /// a second signature on snapshot headers, which circuits can verify.
@@ -114,8 +115,6 @@ impl Checker for RealChecker {
 /// Its results are the same as those of [`RealChecker`].
 #[derive(Debug)]
 pub struct CachedChecker {
-    /// The ed25519 keys of payers and replicas.
-    keys: KeyCache,
     /// The BabyJubJub keys of committee members.
     committees: JubKeyCache,
 }
@@ -124,26 +123,20 @@ pub struct CachedChecker {
 /// the 243 keys of 27 shards with 9 replicas each. Those keys take 1 MiB in the cache.
 const COMMITTEE_KEYS: usize = 1024;
 
-impl CachedChecker {
-    /// Creates a checker that caches up to `keys` ed25519 keys of payers and replicas. The cache is
-    /// allocated up front, with about 220 bytes for each key. Each committee member whose header
-    /// signature is verified adds 4 KiB.
-    #[must_use]
-    pub fn new(keys: usize) -> CachedChecker {
-        CachedChecker { keys: KeyCache::new(keys), committees: JubKeyCache::new(COMMITTEE_KEYS) }
-    }
-}
+/// The decompressed ed25519 keys, which take 14 MB. That is room for the payers of a few seconds of
+/// full load. A key's point is the same for everybody, so all replicas of a process share it.
+static KEYS: LazyLock<KeyCache> = LazyLock::new(|| KeyCache::new(65_536));
 
 impl Default for CachedChecker {
-    /// Creates a checker that caches 16,384 keys, in 3.5 MB.
+    /// Creates a checker. Each committee member whose header signature it verifies adds 4 KiB.
     fn default() -> Self {
-        CachedChecker::new(16_384)
+        CachedChecker { committees: JubKeyCache::new(COMMITTEE_KEYS) }
     }
 }
 
 impl Checker for CachedChecker {
     fn check(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool {
-        key.verify_cached(digest.as_bytes(), signature, &self.keys)
+        key.verify_cached(digest.as_bytes(), signature, &KEYS)
     }
 
     fn check_jub(&self, key: &JubPublicKey, message: &Field, signature: &JubSignature) -> bool {
@@ -155,10 +148,10 @@ impl Checker for CachedChecker {
     }
 
     fn check_all(&self, items: &[(PublicKey, Digest, Signature)]) -> bool {
-        crate::crypto::verify_batch_cached(items, &self.keys)
+        crate::crypto::verify_batch_cached(items, &KEYS)
     }
 
     fn check_each(&self, items: &[(PublicKey, Digest, Signature)]) -> Vec<bool> {
-        crate::crypto::verify_each_cached(items, &self.keys)
+        crate::crypto::verify_each_cached(items, &KEYS)
     }
 }

@@ -44,11 +44,16 @@ pub fn lower_priority() {
 /// Runs `work`, and also returns the CPU time that it has taken on this thread. Time in which the
 /// thread had to wait does not count.
 pub fn cpu_timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
-    let now =
-        || Duration::try_from(rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime));
-    let began = now().unwrap_or_default();
+    let began = thread_cpu_time();
     let result = work();
-    (result, now().unwrap_or_default().saturating_sub(began))
+    (result, thread_cpu_time().saturating_sub(began))
+}
+
+/// Returns the CPU time that this thread has used since it started.
+#[must_use]
+pub fn thread_cpu_time() -> Duration {
+    let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
+    Duration::try_from(time).unwrap_or_default()
 }
 
 /// Runs `serve` on a new runtime, and abandons tasks that are still running afterwards. The runtime

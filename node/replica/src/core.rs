@@ -25,6 +25,7 @@ use crate::operations::Waiting;
 use crate::payments::{Checked, Replies, Room};
 use crate::peers::{Contact, PeerBook};
 use crate::programs::Programs;
+use crate::slow_steps::{Phase, SlowSteps, Stopwatch};
 use crate::sync::{self, StateServer};
 use crate::watches::SubmitError;
 use smt_api::stage::{Stage, core_stage, end_stage};
@@ -150,6 +151,7 @@ impl Core {
     /// commits and sends the results, and then answers queries. Returns `Ok` after a request to
     /// stop, once all writes are synced.
     fn serve(&mut self) -> Result<(), StoreError> {
+        let mut slow_steps = SlowSteps::default();
         loop {
             let mut effects = Effects::default();
             self.check_disk_space(&mut effects);
@@ -157,7 +159,10 @@ impl Core {
             let wait = self
                 .deadline()
                 .map_or(IDLE_WAIT_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
-            let first = self.jobs.recv_timeout(wait.min(IDLE_WAIT_MAX));
+            let (wait, asleep_since) = (wait.min(IDLE_WAIT_MAX), Instant::now());
+            let first = self.jobs.recv_timeout(wait);
+            let mut stopwatch =
+                Stopwatch::begin(asleep_since.checked_add(wait).unwrap_or(asleep_since));
             let mut taken = first.as_ref().map_or(1, Job::inputs);
             let mut is_running = match first {
                 Ok(job) => self.process_job(job, &mut effects),
@@ -175,7 +180,8 @@ impl Core {
             if !self.disk_space.is_short() {
                 self.apply_input(Input::Tick, &mut effects);
             }
-            self.commit_and_send(effects)?;
+            stopwatch.end(Phase::Jobs);
+            self.commit_and_send(effects, &mut stopwatch)?;
             // Answer after the commit: an answer must not reveal a state that a crash could undo.
             for question in std::mem::take(&mut self.questions) {
                 question(&self.replica, &self.disk);
@@ -189,6 +195,8 @@ impl Core {
                     &ask,
                 )));
             }
+            stopwatch.end(Phase::Queries);
+            slow_steps.report(self.replica.me(), &stopwatch);
             if let Some(adoption) = self.adoption.take() {
                 self.adopt(*adoption)?;
             }
@@ -458,11 +466,16 @@ impl Core {
     /// Commits the group's writes, and then delivers its messages, replies and events. Finally
     /// updates the status and the metrics that other threads read. If a read from the store has
     /// failed during the group, returns that error and commits nothing.
-    fn commit_and_send(&mut self, effects: Effects) -> Result<(), StoreError> {
+    fn commit_and_send(
+        &mut self,
+        effects: Effects,
+        stopwatch: &mut Stopwatch,
+    ) -> Result<(), StoreError> {
         if let Some(failure) = self.disk.failure() {
             return Err(failure);
         }
         self.disk.commit(if effects.sync { Durability::Synced } else { Durability::Buffered })?;
+        stopwatch.end(Phase::Commit);
         // Publish the new state of the shared objects before any reply is sent. A client that has
         // its reply can then read the effect of its operation.
         let objects = self.replica.ledger().live_objects();
@@ -494,7 +507,9 @@ impl Core {
                 Effect::Event(event) => self.handle_event(&event),
             }
         }
+        stopwatch.end(Phase::Sending);
         self.indexer.write(effects.writes.as_slice().into())?;
+        stopwatch.end(Phase::Index);
         self.events.flush();
         // Tell the peer book about a new key that a cut has announced for a seat, if any.
         self.peer_book.announce(match self.replica.announced() {
@@ -683,8 +698,7 @@ impl Core {
                 self.gauges.reached(end_stage(reject), 1);
                 self.events.recent.payments().cancel(id);
             }
-            // A credit from another shard has entered a balance.
-            Event::Credited { .. } => self.gauges.reached(Stage::Credited, 1),
+            Event::Credited(_, credits) => self.gauges.reached(Stage::Credited, credits.len()),
             _ => {}
         }
         self.events.publish(event);

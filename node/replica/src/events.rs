@@ -16,7 +16,7 @@ use smt_api::schema::{self, StagesEvent, StagesText};
 use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, STAGES_FOLLOWED, Stage, core_stage, end_stage};
 use smt_api::wire::Decimal;
 use smt_base::lock;
-use smt_consensus::{Event, Reject};
+use smt_consensus::{Event, IncomingPayment, Reject};
 use smt_types::header::CertifiedHeader;
 use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
 use std::collections::{HashMap, VecDeque};
@@ -44,15 +44,6 @@ impl Activity {
         self.headers = self.headers.wrapping_add(headers.into());
         payments || headers
     }
-}
-
-/// Buffers consecutive single-payment events with the same stage and epoch, so that they are
-/// published as one notification.
-#[derive(Debug, Default)]
-struct StageBuffer {
-    /// The stage and epoch that the buffered payments share, or `None` if the buffer is empty.
-    stage_and_epoch: Option<(Stage, Option<Epoch>)>,
-    ids: Vec<PaymentId>,
 }
 
 /// The payments that this replica, as their gateway, has recently stopped trying to finalise. They
@@ -102,7 +93,6 @@ pub struct Events {
     subscribers: Mutex<Vec<Subscriber>>,
     /// One bit for each stage with subscribers.
     subscribed: AtomicUsize,
-    buffer: Mutex<StageBuffer>,
     given_up: Mutex<GivenUp>,
     headers: broadcast::Sender<Arc<CertifiedHeader>>,
     activity: watch::Sender<Activity>,
@@ -120,7 +110,6 @@ impl Default for Events {
             recent: Arc::default(),
             subscribers: Mutex::default(),
             subscribed: AtomicUsize::new(0),
-            buffer: Mutex::default(),
             given_up: Mutex::default(),
             headers: broadcast::channel(256).0,
             activity: watch::Sender::default(),
@@ -153,17 +142,10 @@ impl Events {
     }
 
     /// Passes an event of the state machine to the waiting calls and the subscribers.
-    ///
-    /// `Credited` and `Incoming` events concern one payment each, so they are buffered until
-    /// [`Self::flush`] and published together. Other payment events flush that buffer first, which
-    /// preserves the order.
     pub fn publish(&self, event: &Event) {
         if matches!(
             event,
-            Event::Stages { .. }
-                | Event::Credited { .. }
-                | Event::Incoming { .. }
-                | Event::GaveUp { .. }
+            Event::Stages { .. } | Event::Credited(..) | Event::Incoming(_) | Event::GaveUp { .. }
         ) {
             self.has_moved.store(true, Ordering::Relaxed);
         }
@@ -171,7 +153,6 @@ impl Events {
             Event::Stages { stage, epoch, payments, batch }
                 if self.is_wanted(core_stage(*stage)) =>
             {
-                self.flush();
                 let (stage, epoch) = (core_stage(*stage), epoch_of(*stage, *epoch));
                 // For a final payment, waiting calls also learn its batch and its index there.
                 let at = |index| Reached {
@@ -182,12 +163,9 @@ impl Events {
                 self.watches.reached(payments.iter().map(|(id, index)| (*id, at(*index))));
                 self.notify(stage, epoch, &payments.iter().map(|(id, _)| *id).collect::<Vec<_>>());
             }
-            Event::Credited { id, epoch, .. } => self.collect(Stage::Credited, Some(*epoch), *id),
-            // Another shard has proven a payment to one of our accounts, which no cut here has
-            // credited yet.
-            Event::Incoming { id, .. } => self.collect(Stage::Incoming, None, *id),
+            Event::Credited(epoch, credits) => self.arrived(Stage::Credited, Some(*epoch), credits),
+            Event::Incoming(credits) => self.arrived(Stage::Incoming, None, credits),
             Event::GaveUp { id, payment, reject } => {
-                self.flush();
                 lock(&self.given_up).record(*id, payment.as_ref().clone(), reject.clone());
                 self.watches.gave_up(*id, reject);
                 // The reason determines the last stage: rejected, expired or void. If the payment
@@ -237,38 +215,20 @@ impl Events {
         !self.watches.is_empty() || self.subscribed.load(Ordering::Acquire) & bit(stage) != 0
     }
 
-    /// Buffers the event that payment `id` has reached `stage`. If the buffer is full, or holds
-    /// another stage or epoch, it is published first.
-    fn collect(&self, stage: Stage, epoch: Option<Epoch>, id: PaymentId) {
-        if !self.is_wanted(stage) {
-            return;
+    /// Publishes that payments from other shards have reached `stage`.
+    fn arrived(&self, stage: Stage, epoch: Option<Epoch>, credits: &[IncomingPayment]) {
+        if self.is_wanted(stage) {
+            let ids: Vec<PaymentId> = credits.iter().map(|(id, ..)| *id).collect();
+            let reached = || Reached { stage, epoch, final_at: None };
+            self.watches.reached(ids.iter().map(|id| (*id, reached())));
+            self.notify(stage, epoch, &ids);
         }
-        let mut buffer = lock(&self.buffer);
-        if buffer.stage_and_epoch != Some((stage, epoch)) || buffer.ids.len() >= IDS_MAX {
-            self.publish_buffer(&mut buffer);
-            buffer.stage_and_epoch = Some((stage, epoch));
-        }
-        buffer.ids.push(id);
     }
 
-    /// Publishes the buffered events, and wakes the subscriptions that watch for activity.
+    /// Wakes the subscriptions that watch for activity, if there has been any since the last call.
     pub fn flush(&self) {
         if self.has_moved.swap(false, Ordering::Relaxed) {
             self.activity.send_if_modified(|activity| activity.count(true, false));
-        }
-        let mut buffer = lock(&self.buffer);
-        self.publish_buffer(&mut buffer);
-    }
-
-    /// Publishes the buffered payments to the waiting calls and the subscribers, and empties the
-    /// buffer.
-    fn publish_buffer(&self, buffer: &mut StageBuffer) {
-        if let Some((stage, epoch)) = buffer.stage_and_epoch.take() {
-            self.watches.reached(
-                buffer.ids.iter().map(|id| (*id, Reached { stage, epoch, final_at: None })),
-            );
-            self.notify(stage, epoch, &buffer.ids);
-            buffer.ids.clear();
         }
     }
 

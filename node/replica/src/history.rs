@@ -65,8 +65,9 @@ impl<'a> HistoryReader<'a> {
         let (epoch, out, _) = stored::read_history_key(key)?;
         match HistoryRow::from_bytes(value, MAX_ROW_BYTES).ok()? {
             // A payment of this shard, given by its batch and its index there.
-            HistoryRow::Payment(digest, index) => {
-                let reader = self.reader;
+            HistoryRow::Payment(number, index) => {
+                let (reader, digest) =
+                    (self.reader, stored::cut_batch(self.reader, epoch, number)?);
                 let read = || stored::batch(reader, &digest).map(|(batch, _)| batch);
                 let batch = self.batches.entry(digest).or_insert_with(read).as_ref()?;
                 let payment = &batch.payment(index)?.payment;

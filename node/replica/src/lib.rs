@@ -14,6 +14,7 @@
 //! | `batcher` | verifies clients' calls in groups |
 //! | [`watches`] | returns the outcomes of payments to waiting calls |
 //! | [`events`] | passes the core's events to watches and subscribers |
+//! | `slow_steps` | log what a slow step of the core has waited for |
 //! | `indexer`, [`history`] | write the index of payments, and read account histories from it |
 //! | `gossip` | validates gossiped snapshots |
 //! | [`hierarchy`], [`folded`] | combine the snapshots of all shards into global cuts, and keep the results |
@@ -66,6 +67,7 @@ mod programs;
 pub mod recent;
 pub mod seat;
 mod signature_cache;
+mod slow_steps;
 pub mod start;
 pub mod stream;
 pub mod sync;

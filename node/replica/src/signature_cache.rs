@@ -57,7 +57,9 @@ impl<C: Checker> SignatureCache<C> {
         let secret = match (scheme, &self.keys) {
             (Scheme::Ed25519, [secret, _]) | (Scheme::BabyJubJub, [_, secret]) => secret,
         };
-        let hash = blake3::keyed_hash(secret, &[&key[..], signed, signature].concat());
+        let mut parts = [*key, *signed, [0; 32], [0; 32]];
+        parts[2..].as_flattened_mut().copy_from_slice(signature);
+        let hash = blake3::keyed_hash(secret, parts.as_flattened());
         // A fingerprint is never 0, which stands for an empty entry.
         hash.as_bytes()
             .first_chunk()
@@ -105,8 +107,8 @@ impl<C: Checker> SignatureCache<C> {
             let known = self.known();
             fingerprints.iter().map(|fingerprint| contains(&known, *fingerprint)).collect()
         };
-        let new: Vec<Item> =
-            items.iter().zip(&valid).filter(|(_, known)| !**known).map(|(item, _)| *item).collect();
+        let mut new: Vec<Item> = Vec::with_capacity(items.len());
+        new.extend(items.iter().zip(&valid).filter(|(_, known)| !**known).map(|(item, _)| *item));
         if new.is_empty() {
             return valid;
         }

@@ -40,16 +40,23 @@ pub enum Durability {
 }
 
 /// Writes and deletions that become visible and durable together, applied in order.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriteSet {
     /// The writes, encoded as in a RocksDB write batch (`db/write_batch.cc`). A put is the byte 1,
     /// the key and the value. A deletion is the byte 0 and the key. Keys and values are prefixed
-    /// with their length as a varint.
+    /// with their length as a varint. The first `BATCH_HEAD` bytes are left free for the header and
+    /// the mark, so that the writes need not be moved.
     records: Vec<u8>,
     /// The number of puts and deletions.
     count: usize,
     /// The total length of the keys, including their column bytes, and of the values.
     bytes: usize,
+}
+
+impl Default for WriteSet {
+    fn default() -> WriteSet {
+        WriteSet { records: vec![0; BATCH_HEAD], count: 0, bytes: 0 }
+    }
 }
 
 impl From<&[Write]> for WriteSet {
@@ -78,9 +85,8 @@ impl WriteSet {
         let bytes = |(_, key, value): (_, &[u8], Option<&[u8]>)| {
             key.len().saturating_add(value.map_or(0, <[u8]>::len)).saturating_add(8)
         };
-        // `BATCH_HEAD` is the size of the header and the mark, which `batch` prepends later.
-        let room = writes.clone().map(bytes).sum::<usize>().saturating_add(BATCH_HEAD);
-        let mut set = WriteSet { records: Vec::with_capacity(room), ..WriteSet::new() };
+        let mut set = WriteSet::new();
+        set.records.reserve_exact(writes.clone().map(bytes).sum());
         writes.for_each(|(column, key, value)| set.push(column, key, value));
         set
     }
@@ -99,7 +105,7 @@ impl WriteSet {
     pub fn append(&mut self, later: WriteSet) {
         self.bytes = self.bytes.saturating_add(later.bytes);
         self.count = self.count.saturating_add(later.count);
-        self.records.extend(later.records);
+        self.records.extend_from_slice(later.records.get(BATCH_HEAD..).unwrap_or_default());
     }
 
     /// Returns the number of puts and deletions.
@@ -150,7 +156,8 @@ impl WriteSet {
         // `MAX_WRITE_SET_BYTES` bounds the bytes. The eight zero bytes are the sequence number,
         // which RocksDB fills in.
         let count = u32::try_from(self.count).unwrap_or(u32::MAX).to_le_bytes();
-        self.records.splice(..0, [&[0; 8][..], &count, &MARK_PREFIX, &mark.encode()].concat());
+        let head = [&[0; 8][..], &count, &MARK_PREFIX, &mark.encode()].concat();
+        self.records.splice(..BATCH_HEAD, head);
         WriteBatch::from_data(&self.records)
     }
 }

@@ -455,6 +455,11 @@ impl Certify {
     /// Checks a vote of ours that a peer has sent back. If the store lacks it, the store has lost
     /// data, and this replica stops voting for good.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &Vote) {
+        // Look in memory first, because the store has the vote in one row with the whole batch.
+        let live = self.batches.get(&vote.header).and_then(|s| s.votes.by(cx.me().replica));
+        if live.is_some_and(|part| part.bits == vote.bits) {
+            return;
+        }
         let stored = stored::batch(cx.reader, &vote.header).and_then(|(_, own)| own);
         if stored.is_none() && cx.is_number_deleted(vote.gateway, vote.number) {
             // The vote was pruned, not lost: pruning deletes a vote together with the stored record
@@ -462,10 +467,7 @@ impl Certify {
             // again after the pruning.
             return;
         }
-        let live = self.batches.get(&vote.header).and_then(|s| s.votes.by(cx.me().replica));
-        let same = live.is_some_and(|part| part.bits == vote.bits)
-            || stored.is_some_and(|own| own.bits == vote.bits);
-        if !same {
+        if stored.is_none_or(|own| own.bits != vote.bits) {
             cx.lost_record("a vote");
         }
     }

@@ -242,10 +242,13 @@ impl Parts {
         // Resume voting at contested slots, mark the void ones, and unmark the applied payments
         // that the cut has undone (`displaced`).
         certify.unlock(cx, value, &snapshot.displaced);
-        for credit in unindexed.credits() {
-            let (id, epoch) = (credit.payment, value.epoch);
-            cx.event(Event::Credited { id, payee: credit.payee, amount: credit.amount, epoch });
-            certify.queue_for_apply(credit.payee);
+        let payment = |credit: &Credit| (credit.payment, credit.payee, credit.amount);
+        let credited: Vec<_> = unindexed.credits().map(payment).collect();
+        // `close_batches` retries the certified payments that have lacked funds, so only those in
+        // the mempool are left to consider.
+        credited.iter().for_each(|(_, payee, _)| certify.line_up(cx, *payee));
+        if !credited.is_empty() {
+            cx.event(Event::Credited(value.epoch, credited));
         }
         unindexed.paid().iter().for_each(|credit| certify.queue_for_apply(credit.payee));
         unindexed.fee_account().into_iter().for_each(|account| certify.queue_for_apply(account));

@@ -386,7 +386,7 @@ impl Inbox {
     }
 
     /// Loads further stored parcels into memory, up to the furthest point that the next cut may
-    /// name. Emits `Event::Incoming` for each of their payments to an account of this shard.
+    /// name. Emits `Event::Incoming` for their payments to accounts of this shard.
     /// `just_stored` is as in `advance`.
     fn fill(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let credits_max =
@@ -413,16 +413,13 @@ impl Inbox {
                 // another chain. Forget those headers.
                 return self.headers.retain(|count, _| *count <= tip.count);
             };
-            for credit in parcel
-                .credits()
-                .iter()
+            let credits = parcel.credits().iter();
+            let incoming: Vec<_> = credits
                 .filter(|credit| credit.has_money() && here.contains(&credit.payee))
-            {
-                cx.event(Event::Incoming {
-                    id: credit.payment,
-                    payee: credit.payee,
-                    amount: credit.amount,
-                });
+                .map(|credit| (credit.payment, credit.payee, credit.amount))
+                .collect();
+            if !incoming.is_empty() {
+                cx.event(Event::Incoming(incoming));
             }
             self.held.push_back(parcel);
         }

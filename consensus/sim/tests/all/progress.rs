@@ -33,8 +33,9 @@ fn epoch(lab: &Lab, node: usize) -> u64 {
 fn credited(lab: &Lab, node: usize) -> usize {
     lab.events
         .iter()
-        .filter(|(at, event)| *at == node && matches!(event, Event::Credited { .. }))
-        .count()
+        .filter(|(at, _)| *at == node)
+        .map(|(_, event)| if let Event::Credited(_, credits) = event { credits.len() } else { 0 })
+        .sum()
 }
 
 const SECOND: u64 = 1_000_000;
@@ -250,11 +251,12 @@ fn a_million_credits_arrive() {
         });
         lab.mail.clear();
     }
-    let arrived = lab
+    let arrived: usize = lab
         .events
         .iter()
-        .filter(|(at, event)| *at == 3 && matches!(event, Event::Incoming { .. }))
-        .count();
+        .filter(|(at, _)| *at == 3)
+        .map(|(_, event)| if let Event::Incoming(credits) = event { credits.len() } else { 0 })
+        .sum();
     assert_eq!(
         arrived,
         131_072 / 1_024 + 1,

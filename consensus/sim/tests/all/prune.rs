@@ -81,6 +81,7 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     assert_eq!(stored::first_kept(store), horizon.epoch);
     for column in [
         Column::Payment,
+        Column::CutBatch,
         Column::History,
         Column::Credited,
         Column::Indexed,
@@ -129,6 +130,7 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     assert_eq!((stored::first_kept(store), stored::thinned(store)), (Epoch(0), horizon.whole));
     let of_payments = [
         Column::Payment,
+        Column::CutBatch,
         Column::History,
         Column::Credited,
         Column::Indexed,

@@ -36,9 +36,8 @@ fn shrunk(level: u8) -> Trial {
 fn credited(lab: &Lab, node: usize) -> Vec<PaymentId> {
     let of_node = lab.events.iter().filter(|(at, _)| *at == node);
     of_node
-        .filter_map(
-            |(_, event)| if let Event::Credited { id, .. } = event { Some(*id) } else { None },
-        )
+        .flat_map(|(_, event)| if let Event::Credited(_, all) = event { &all[..] } else { &[] })
+        .map(|(id, ..)| *id)
         .collect()
 }
 

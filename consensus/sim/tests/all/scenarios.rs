@@ -171,11 +171,11 @@ fn a_credit_enters_once_and_only_at_the_consuming_cut() {
     for node in 3..6 {
         assert_eq!(lab.balance(node, &payee.address), 460);
     }
-    let credits = lab
-        .events
-        .iter()
-        .filter(|(node, event)| *node == 5 && matches!(event, Event::Credited { .. }));
-    assert_eq!(credits.count(), 1);
+    let credits =
+        lab.events.iter().filter(|(node, _)| *node == 5).map(|(_, event)| {
+            if let Event::Credited(_, credits) = event { credits.len() } else { 0 }
+        });
+    assert_eq!(credits.sum::<usize>(), 1);
     for node in &lab.places[3..6] {
         let rows = [Column::Credited, Column::History, Column::Unindexed]
             .map(|column| node.store.len(column));
