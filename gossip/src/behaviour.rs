@@ -1,8 +1,4 @@
 //! Builds the libp2p swarm, with a reason for every setting that differs from the default.
-//!
-//! A *member* is a peer that has proven in the handshake that it belongs to a committee.
-//! Non-members, such as followers, may only send small requests. Identifiers call them *other*
-//! peers. The *application* is the code that uses this crate.
 
 use std::{
     collections::HashMap,
@@ -44,10 +40,8 @@ const STREAMS_SPARE: usize = 4;
 /// The maximum number of streams that a non-member may open: two for pings, plus its requests and
 /// the streams that are still closing. Each stream can buffer 256 KiB of unread data.
 const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * OTHER_PEER_REQUESTS_MAX;
-/// The interval at which gossipsub maintains its mesh and expires old messages.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
-/// All protocols that the swarm runs on its connections.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
     /// The protocols that only members may use.
@@ -57,18 +51,13 @@ pub(crate) struct Behaviour {
     /// Requests routed to the connection would then be lost.
     pub(crate) member_protocols: MembersOnly<MemberProtocols>,
     pub(crate) ping: ping::Behaviour,
-    /// Requests between members and non-members.
     pub(crate) other_exchange: request_response::Behaviour<Codec>,
 }
 
-/// Protocols between committee members.
 #[derive(NetworkBehaviour)]
 pub(crate) struct MemberProtocols {
-    /// Requests and their responses.
     pub(crate) exchange: request_response::Behaviour<Codec>,
-    /// Publishing and subscribing to topics.
     pub(crate) gossip: Gossip,
-    /// One-way messages.
     pub(crate) messages: messages::Behaviour,
 }
 
@@ -88,8 +77,6 @@ impl Executor for PanicReportingExecutor {
     }
 }
 
-/// Builds a swarm that does not listen yet. `panicked` is notified when a connection task panics.
-/// Outgoing messages are taken from `shared`, and incoming ones are passed to `inbox`.
 pub(crate) fn build(
     config: &SwarmConfig,
     panicked: Arc<Notify>,
@@ -136,8 +123,7 @@ pub(crate) fn transport(
         mux_other,
     });
     // Disable Nagle's algorithm, which would delay a vote by up to 40 ms until the previous one is
-    // acknowledged. `Counted` adds each socket's bytes to the swarm's statistics, and `Hello` runs
-    // our handshake and then starts Yamux with the settings for a member or a non-member.
+    // acknowledged.
     let counting = Arc::clone(shared);
     let stack = tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
         .map(move |socket, _| Counted { socket, shared: counting })
@@ -151,16 +137,11 @@ pub(crate) fn transport(
         .boxed())
 }
 
-/// Returns the maximum number of request streams per connection, counting both directions.
 fn streams_max(config: &SwarmConfig) -> usize {
     let ours = config.limits.requests_per_peer_max;
     ours.saturating_mul(2).saturating_add(STREAMS_SPARE)
 }
 
-/// Builds and configures all protocols of the swarm. `streams` is the limit on concurrent request
-/// streams on a member's connection.
-///
-/// A node that is itself a non-member (`config.ask_only`) sends requests, but serves none.
 fn behaviour(
     config: &SwarmConfig,
     streams: usize,
@@ -208,8 +189,6 @@ fn behaviour(
     });
     let member_protocols = MemberProtocols { exchange, gossip: gossip(config)?, messages };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);
-    // `MembersOnly` runs these protocols only on members' connections. It also limits the inbound
-    // connections of non-members to `others_max`.
     let member_protocols = MembersOnly::new(
         member_protocols,
         Arc::clone(shared),
@@ -220,7 +199,6 @@ fn behaviour(
     Ok(Behaviour { member_protocols, ping: ping::Behaviour::new(ping), other_exchange })
 }
 
-/// Configures gossipsub with peer scoring, and subscribes to the topics in `config`.
 fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
     if config.topics.len() > TOPICS_MAX {
         return Err(SpawnError::TooManyTopics { got: config.topics.len(), max: TOPICS_MAX });
@@ -326,11 +304,9 @@ fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
     }
 }
 
-/// Returns the id by which gossipsub detects duplicates: a hash of the topic and the body.
 fn message_id(message: &gossipsub::Message) -> gossipsub::MessageId {
     let mut hasher = blake3::Hasher::new_derive_key("smt-node 2026 gossip message id v1");
     let topic = message.topic.as_str().as_bytes();
-    // Hash the topic's length first, so that the boundary between topic and body is unambiguous.
     hasher.update(&u64::try_from(topic.len()).unwrap_or(u64::MAX).to_le_bytes());
     hasher.update(topic);
     hasher.update(&message.data);
@@ -357,7 +333,6 @@ pub(crate) fn check_port_free(addr: &Multiaddr) -> Result<(), SpawnError> {
     }
 }
 
-/// Converts the I/O error of a failed listen into a `SpawnError`.
 pub(crate) fn listen_error(addr: &Multiaddr, source: std::io::Error) -> SpawnError {
     let addr = addr.clone();
     if source.kind() == std::io::ErrorKind::AddrInUse {

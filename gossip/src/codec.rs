@@ -20,7 +20,6 @@ use crate::config::{REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
 /// The number of bytes by which a buffer grows while its body arrives.
 pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
-/// The codec for the requests of members and non-members.
 #[derive(Debug, Clone)]
 pub(crate) struct Codec;
 
@@ -29,7 +28,6 @@ impl request_response::Codec for Codec {
     type Request = Bytes;
     type Response = Bytes;
 
-    /// Reads a request of at most `REQUEST_BYTES_MAX` bytes.
     async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Bytes>
     where
         T: AsyncRead + Unpin + Send,
@@ -39,7 +37,6 @@ impl request_response::Codec for Codec {
         read_body(io, checked_length(length, REQUEST_BYTES_MAX)?).await
     }
 
-    /// Reads the response to one of our requests, of at most `RESPONSE_BYTES_MAX` bytes.
     async fn read_response<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Bytes>
     where
         T: AsyncRead + Unpin + Send,
@@ -50,7 +47,6 @@ impl request_response::Codec for Codec {
         read_body(io, checked_length(length, RESPONSE_BYTES_MAX)?).await
     }
 
-    /// Writes an outgoing request with its length prefix. Fails if the body is too large.
     async fn write_request<T>(
         &mut self,
         _: &StreamProtocol,
@@ -64,7 +60,6 @@ impl request_response::Codec for Codec {
         write_all(io, &length, &body).await
     }
 
-    /// Writes a response with its length prefix. Fails if the body is too large.
     async fn write_response<T>(
         &mut self,
         _: &StreamProtocol,
@@ -95,8 +90,7 @@ async fn write_all<T: AsyncWrite + Unpin>(
     io.flush().await
 }
 
-/// Reads exactly `length` bytes. The buffer grows one chunk at a time, so a peer cannot make us
-/// allocate much memory just by announcing a large body.
+/// Reads exactly `length` bytes, into a buffer that grows only as they arrive.
 async fn read_body<T: AsyncRead + Unpin>(io: &mut T, length: usize) -> io::Result<Bytes> {
     let mut body = Vec::new();
     while body.len() < length {
@@ -109,7 +103,6 @@ async fn read_body<T: AsyncRead + Unpin>(io: &mut T, length: usize) -> io::Resul
     Ok(Bytes::from(body))
 }
 
-/// Decodes a length prefix, and fails if the length exceeds `max`.
 pub(crate) fn checked_length(prefix: [u8; 4], max: usize) -> io::Result<usize> {
     match usize::try_from(u32::from_le_bytes(prefix)) {
         Ok(length) if length <= max => Ok(length),
@@ -117,7 +110,6 @@ pub(crate) fn checked_length(prefix: [u8; 4], max: usize) -> io::Result<usize> {
     }
 }
 
-/// Returns the length of `body` for its prefix, and fails if the length exceeds `max`.
 fn length_of(body: &[u8], max: usize) -> io::Result<u32> {
     match u32::try_from(body.len()) {
         Ok(length) if body.len() <= max => Ok(length),

@@ -1,8 +1,4 @@
-//! The configuration and limits of a *swarm*, which is one node's end of the peer-to-peer network.
-//!
-//! The *application* is the code that uses the swarm. It fills the *address book*, the list of
-//! peers that the swarm dials and stays connected to. A peer's *role* is either committee member or
-//! non-member, and identifiers call non-members *other* peers.
+//! The configuration and limits of a swarm.
 
 use std::{fmt, io, net::IpAddr, str::FromStr, sync::Arc, time::Duration};
 
@@ -54,8 +50,6 @@ pub struct SwarmConfig {
 impl SwarmConfig {
     /// Returns a configuration for a single machine, with the loopback address, a port chosen by
     /// the system and default limits.
-    ///
-    /// `topics`: see [`Self::topics`].
     #[must_use]
     pub fn loopback(
         keypair: Keypair,
@@ -172,7 +166,7 @@ impl Default for Limits {
     }
 }
 
-/// An entry of the address book.
+/// An entry of the *address book*, the list of peers that the swarm dials and stays connected to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerAddr {
     /// The peer that is expected at this address. Any other peer is disconnected.
@@ -182,7 +176,6 @@ pub struct PeerAddr {
 }
 
 impl fmt::Display for PeerAddr {
-    /// Formats the entry as in `/ip4/127.0.0.1/tcp/4001/p2p/12D3…`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/p2p/{}", self.addr, self.peer)
     }
@@ -191,7 +184,6 @@ impl fmt::Display for PeerAddr {
 impl FromStr for PeerAddr {
     type Err = PeerAddrError;
 
-    /// Parses a multiaddr that ends in `/p2p/<peer id>`, and splits it into the address and the id.
     fn from_str(text: &str) -> Result<Self, PeerAddrError> {
         let mut addr: Multiaddr = text
             .parse()

@@ -1,12 +1,8 @@
-//! The *driver*: the task that owns the libp2p swarm and carries out the commands of the
-//! *application*, the code that uses this crate. It is a single event loop whose handlers never
-//! wait.
+//! The task that owns the libp2p swarm and carries out the application's commands. It is a single
+//! event loop whose handlers never wait.
 //!
-//! The *address book* lists the peers that the application wants to stay connected to. The driver
-//! dials them, and redials with backoff when a connection fails. It also tracks our requests until
-//! their responses arrive.
-//!
-//! *Other peers* are peers that are not committee members. Their requests use a separate protocol.
+//! The driver dials the peers of the [address book](crate::PeerAddr), and redials with backoff when
+//! a connection fails.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -39,11 +35,8 @@ pub use start::spawn;
 /// usually avoids a second connection, which would cost about 70 KiB at each end.
 const SECOND_DIALLER_DELAY: Duration = Duration::from_secs(1);
 
-/// Why the event loop has returned.
 enum Exit {
-    /// The application has shut the swarm down, or has dropped its handles or its event receiver.
     Stopped,
-    /// A connection's task has panicked, so the swarm must be rebuilt.
     Panicked,
 }
 
@@ -51,27 +44,23 @@ enum Exit {
 /// requests independently, so the id includes the protocol.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct PendingId {
-    /// Whether the request uses the protocol for other peers.
     as_other: bool,
     request_id: OutboundRequestId,
 }
 
-/// One of our requests that is waiting for its response.
 struct PendingRequest {
     peer: PeerId,
     answer: oneshot::Sender<Result<Bytes, RequestError>>,
 }
 
-/// The driver's state for one peer that is connected or is to be dialled.
 #[derive(Default)]
-struct Link {
+struct PeerState {
     /// The number of open connections on which the peer has proven to be a committee member.
     connections: usize,
     requests_in_flight: usize,
     /// The number of consecutive failures, counting failed dials and connections that never
     /// answered a ping.
     failures: u32,
-    /// When to dial the peer next.
     due: Option<Instant>,
 }
 
@@ -80,35 +69,30 @@ struct Driver {
     config: SwarmConfig,
     shared: Arc<Shared>,
     commands: mpsc::Receiver<Command>,
-    /// The application's responses to requests, and its verdicts on whether gossip is valid.
+    /// The application's responses to requests, and its validations of gossip.
     answers: mpsc::UnboundedReceiver<Answer>,
-    /// The sending end of `answers`. Each incoming request gets a clone, through which the
-    /// application responds. It is a weak sender, so that the driver does not keep its own queue
+    /// The sending end of `answers`. It is weak, so that the driver does not keep its own queue
     /// open.
     reply_to: mpsc::WeakUnboundedSender<Answer>,
-    /// The application's queue of events.
     inbox: Inbox,
-    links: HashMap<PeerId, Link>,
+    peer_states: HashMap<PeerId, PeerState>,
     pending: HashMap<PendingId, PendingRequest>,
-    /// The next dial time of every link, earliest first.
+    /// The next dial time of every peer, earliest first.
     timers: BTreeSet<(Instant, PeerId)>,
     /// A counter that is hashed with `random` to produce the jitter of each backoff.
     draws: u64,
     random: RandomState,
     /// When a failed handshake of a peer outside the address book was last reported.
     refusal_reported_at: Option<Instant>,
-    /// Notified when a connection's task panics.
     panicked: Arc<Notify>,
 }
 
 impl Driver {
-    /// Runs the event loop until the swarm is stopped or a connection's task panics.
     async fn run(&mut self, swarm: &mut Swarm<Behaviour>) -> Exit {
         let inbox = self.inbox.clone();
         loop {
             let due = self.timers.first().map(|&(at, _)| at);
             tokio::select! {
-                // libp2p reports a connection change, a request, a response, gossip or a ping.
                 event = swarm.select_next_some() => self.on_swarm(swarm, event),
                 () = self.shared.wake.notified() => self.on_wake(swarm),
                 command = self.commands.recv() => match command {
@@ -142,21 +126,18 @@ impl Driver {
             hang_up(swarm, peer);
         }
         for (peer, refusal) in self.shared.handshakes.refusals() {
-            // Lengthen the peer's backoff, and report the failed handshake to the application.
             self.on_refusal(peer, refusal);
         }
     }
 
-    /// Schedules a dial for a peer that was added to the address book, unless it is already
-    /// connected.
     fn on_peer_added(&mut self, peer: PeerId) {
-        let link = self.links.entry(peer).or_default();
-        if link.connections > 0 {
+        let state = self.peer_states.entry(peer).or_default();
+        if state.connections > 0 {
             return;
         }
         // After a failed dial, keep to the backoff even if the peer has new addresses. Without this
         // rule, every announcement of an address would cause a dial.
-        match (link.failures, link.due) {
+        match (state.failures, state.due) {
             (0, _) => self.schedule(peer, self.dial_delay(peer)),
             (_, Some(_)) => {}
             (_, None) => {
@@ -174,13 +155,11 @@ impl Driver {
             return;
         }
         hang_up(swarm, peer);
-        if self.links.get(&peer).is_none_or(|link| link.connections == 0) {
-            // No connection is open, so drop the peer's link, timer and shared entry now.
+        if self.peer_states.get(&peer).is_none_or(|state| state.connections == 0) {
             self.forget(peer);
         }
     }
 
-    /// Schedules a dial for every peer in the address book after the swarm has been rebuilt.
     fn redial_address_book(&mut self) {
         let book = self.shared.book();
         let known = book.peers.iter().filter(|(_, peer)| !peer.addrs.is_empty());
@@ -191,27 +170,24 @@ impl Driver {
         }
     }
 
-    /// Forgets all connections, pending requests and timers after a panic.
     fn reset(&mut self) {
         // Dropping the response channels fails the requests for the callers that wait on them.
         self.pending.clear();
         self.timers.clear();
         let gone: Vec<PeerId> = self
-            .links
+            .peer_states
             .iter_mut()
-            .filter_map(|(&peer, link)| {
-                link.due = None;
-                link.requests_in_flight = 0;
-                (std::mem::take(&mut link.connections) > 0).then_some(peer)
+            .filter_map(|(&peer, state)| {
+                state.due = None;
+                state.requests_in_flight = 0;
+                (std::mem::take(&mut state.connections) > 0).then_some(peer)
             })
             .collect();
         for peer in gone {
-            // Mark the peer as disconnected in the shared table, and notify the application.
             self.on_disconnected(peer);
         }
     }
 
-    /// Carries out a command of the application: sends a request, or publishes gossip.
     fn on_command(&mut self, swarm: &mut Swarm<Behaviour>, command: Command) {
         match command {
             Command::Request { peer, body, as_other, answer } => {
@@ -230,14 +206,10 @@ impl Driver {
                 }
             }
             #[cfg(test)]
-            // A test runs its closure on the libp2p swarm.
             Command::Do(action) => (action.0)(swarm),
         }
     }
 
-    /// Sends a request to `peer`, and keeps `answer` to deliver the response. `as_other` selects
-    /// the protocol for other peers. The request fails at once if the peer is not connected, or if
-    /// too many of our requests to it are in flight.
     fn send_request(
         &mut self,
         swarm: &mut Swarm<Behaviour>,
@@ -246,16 +218,16 @@ impl Driver {
         as_other: bool,
         answer: oneshot::Sender<Result<Bytes, RequestError>>,
     ) {
-        let link = self.links.get_mut(&peer).filter(|link| link.connections > 0);
-        let refusal = match link {
+        let state = self.peer_states.get_mut(&peer).filter(|state| state.connections > 0);
+        let refusal = match state {
             // Refuse at once, because libp2p would hold on to the request while it dials without
             // any address.
             None => RequestError::NotConnected,
-            Some(link) if link.requests_in_flight >= self.config.limits.requests_per_peer_max => {
+            Some(state) if state.requests_in_flight >= self.config.limits.requests_per_peer_max => {
                 RequestError::Busy
             }
-            Some(link) => {
-                link.requests_in_flight = link.requests_in_flight.saturating_add(1);
+            Some(state) => {
+                state.requests_in_flight = state.requests_in_flight.saturating_add(1);
                 let behaviour = swarm.behaviour_mut();
                 let protocol = if as_other {
                     &mut behaviour.other_exchange
@@ -272,12 +244,10 @@ impl Driver {
         drop(answer.send(Err(refusal)));
     }
 
-    /// Passes the application's response to a request, or its verdict on a gossip message, to
-    /// libp2p. Gossipsub forwards a message only once the verdict accepts it. A response is
+    /// Gossipsub forwards a message only once the application has accepted it. A response is
     /// discarded if its stream has closed in the meantime.
     fn on_answer(swarm: &mut Swarm<Behaviour>, answer: Answer) {
         match answer {
-            // A response to a member.
             Answer::Reply(channel, body) => {
                 drop(
                     swarm
@@ -288,25 +258,23 @@ impl Driver {
                         .send_response(channel, body),
                 );
             }
-            // A response to a non-member.
             Answer::OtherReply(channel, body) => {
                 drop(swarm.behaviour_mut().other_exchange.send_response(channel, body))
             }
-            Answer::Verdict(id, verdict) => {
+            Answer::Validation(id, validation) => {
                 let known = swarm
                     .behaviour_mut()
                     .member_protocols
                     .inner
                     .gossip
-                    .report_message_validation_result(&id.message, &id.source, verdict.into());
+                    .report_message_validation_result(&id.message, &id.source, validation.into());
                 if !known {
-                    tracing::debug!("verdict on a message that is no longer kept");
+                    tracing::debug!("validation of a message that is no longer kept");
                 }
             }
         }
     }
 
-    /// Dials every peer whose timer has expired, unless it has connected in the meantime.
     fn dial_due_peers(&mut self, swarm: &mut Swarm<Behaviour>) {
         let now = Instant::now();
         while let Some(&(at, peer)) = self.timers.first() {
@@ -314,18 +282,16 @@ impl Driver {
                 return;
             }
             self.timers.pop_first();
-            let Some(link) = self.links.get_mut(&peer) else {
+            let Some(state) = self.peer_states.get_mut(&peer) else {
                 continue;
             };
-            link.due = None;
-            if link.connections == 0 {
+            state.due = None;
+            if state.connections == 0 {
                 self.dial(swarm, peer);
             }
         }
     }
 
-    /// Dials `peer` at all its addresses, unless it has been removed from the address book.
-    /// Schedules a retry if libp2p refuses to start the dial.
     fn dial(&mut self, swarm: &mut Swarm<Behaviour>, peer: PeerId) {
         let addrs = self
             .shared
@@ -352,30 +318,27 @@ impl Driver {
         }
     }
 
-    /// Counts a failure, and schedules the peer's next dial after the backoff.
     fn retry(&mut self, peer: PeerId) {
         let wait = self.backoff(peer).saturating_add(self.dial_delay(peer));
-        if let Some(link) = self.links.get_mut(&peer) {
-            link.failures = link.failures.saturating_add(1);
+        if let Some(state) = self.peer_states.get_mut(&peer) {
+            state.failures = state.failures.saturating_add(1);
         }
         self.schedule(peer, wait);
     }
 
-    /// Sets the timer to dial `peer` after `wait`, replacing any earlier timer for that peer.
     fn schedule(&mut self, peer: PeerId, wait: Duration) {
         let now = Instant::now();
         let at = now.checked_add(wait).unwrap_or(now);
-        if let Some(link) = self.links.get_mut(&peer) {
-            if let Some(old) = link.due.replace(at) {
+        if let Some(state) = self.peer_states.get_mut(&peer) {
+            if let Some(old) = state.due.replace(at) {
                 self.timers.remove(&(old, peer));
             }
             self.timers.insert((at, peer));
         }
     }
 
-    /// Cancels the timer for dialling `peer`, if there is one.
     fn unschedule(&mut self, peer: PeerId) {
-        if let Some(old) = self.links.get_mut(&peer).and_then(|link| link.due.take()) {
+        if let Some(old) = self.peer_states.get_mut(&peer).and_then(|state| state.due.take()) {
             self.timers.remove(&(old, peer));
         }
     }
@@ -384,7 +347,7 @@ impl Driver {
     /// is randomly shortened by up to half so that peers do not all reconnect at once.
     fn backoff(&mut self, peer: PeerId) -> Duration {
         let limits = &self.config.limits;
-        let failures = self.links.get(&peer).map_or(0, |link| link.failures);
+        let failures = self.peer_states.get(&peer).map_or(0, |state| state.failures);
         let doubled = 1u32.checked_shl(failures.min(20)).unwrap_or(u32::MAX);
         let whole = limits.backoff_min.saturating_mul(doubled).min(limits.backoff_max);
         self.draws = self.draws.wrapping_add(1);
@@ -398,14 +361,12 @@ impl Driver {
     /// Returns the extra wait that keeps two peers from dialling each other at once. See
     /// [`SECOND_DIALLER_DELAY`].
     fn dial_delay(&self, peer: PeerId) -> Duration {
-        // A visited peer is one that we connect to only temporarily. It does not dial us, so there
-        // is no need to wait for it.
+        // A peer that we only [visit](crate::SwarmHandle::visit) does not dial us, so there is no
+        // need to wait for it.
         let is_visited = self.shared.book().peers.get(&peer).is_some_and(|entry| entry.is_visited);
         if is_visited || self.shared.local < peer { Duration::ZERO } else { SECOND_DIALLER_DELAY }
     }
 
-    /// Applies `change` to the peer's entry in the table that is shared with the application. Does
-    /// nothing if the peer is neither connected nor in the address book.
     fn with_peer(&self, peer: PeerId, change: impl FnOnce(&mut Peer)) {
         if let Some(entry) = self.shared.book().peers.get_mut(&peer) {
             change(entry);
@@ -413,7 +374,6 @@ impl Driver {
     }
 }
 
-/// Closes all connections to `peer`.
 fn hang_up(swarm: &mut Swarm<Behaviour>, peer: PeerId) {
     if swarm.disconnect_peer_id(peer).is_err() {
         tracing::debug!(%peer, "nothing to hang up");

@@ -1,9 +1,5 @@
-//! The types that pass between the *swarm*, which runs the peer-to-peer network, and the
-//! *application*, which uses it: incoming events, the application's answers to them, and the errors
-//! of sending.
-//!
-//! A *member* is a peer that has proven that it belongs to a committee. The *address book* lists
-//! the peers that the swarm dials and stays connected to.
+//! The types that pass between the swarm and the application: incoming events, the application's
+//! answers to them, and the errors of sending.
 
 use bytes::Bytes;
 use libp2p::{Multiaddr, PeerId, gossipsub, request_response::ResponseChannel};
@@ -28,8 +24,8 @@ pub enum SwarmEvent {
         from: PeerId,
         /// The request.
         body: Bytes,
-        /// The slot for the response. Dropping it unused fails the sender's request at once.
-        reply: ReplySlot,
+        /// Sends the response. Dropping it unused fails the sender's request at once.
+        reply: Responder,
     },
     /// A request from a peer that is not a committee member. At most
     /// [`crate::Limits::other_requests_max`] of one connection are outstanding at a time.
@@ -37,11 +33,11 @@ pub enum SwarmEvent {
         /// The sender, as authenticated by the connection.
         from: PeerId,
         /// The remote address of the connection. An IPv6 address is truncated to its /48 prefix.
-        origin: Option<std::net::IpAddr>,
+        subnet: Option<std::net::IpAddr>,
         /// The request, at most [`crate::REQUEST_BYTES_MAX`] bytes.
         body: Bytes,
-        /// The slot for the response. Dropping it unused fails the sender's request at once.
-        reply: ReplySlot,
+        /// Sends the response. Dropping it unused fails the sender's request at once.
+        reply: Responder,
     },
     /// A gossiped message. It is forwarded to other peers only after [`crate::SwarmHandle::report`]
     /// accepts it. Our own messages do not come back.
@@ -50,7 +46,7 @@ pub enum SwarmEvent {
         from: PeerId,
         /// One of [`crate::SwarmConfig::topics`].
         topic: String,
-        /// The id under which the application reports its verdict.
+        /// The id under which the application reports its [`Validation`].
         id: GossipId,
         /// What was published.
         body: Bytes,
@@ -72,8 +68,6 @@ pub enum SwarmEvent {
 }
 
 impl SwarmEvent {
-    /// Returns the size of the event's body in bytes, or 0 if it has none. The size counts against
-    /// the memory limit of the application's queue.
     pub(crate) fn body_bytes(&self) -> usize {
         match self {
             Self::Message { body, .. }
@@ -94,7 +88,7 @@ pub struct GossipId {
 
 /// The application's decision on a gossiped message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Validation {
     /// The message is valid, so forward it.
     Accept,
     /// The message is invalid. Do not forward it, and lower the score of the peer that delivered
@@ -105,19 +99,20 @@ pub enum Verdict {
     Ignore,
 }
 
-/// A single-use slot through which the application responds to a request.
-pub struct ReplySlot(Box<dyn FnOnce(Bytes) + Send + Sync>);
+/// The means by which the application responds to a request, once.
+pub struct Responder(Box<dyn FnOnce(Bytes) + Send + Sync>);
 
-impl std::fmt::Debug for ReplySlot {
+impl std::fmt::Debug for Responder {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("ReplySlot")
+        f.write_str("Responder")
     }
 }
 
-impl ReplySlot {
-    /// Creates a slot that passes the response to `respond`. Dropping the slot drops `respond`.
-    pub fn new(respond: impl FnOnce(Bytes) + Send + Sync + 'static) -> ReplySlot {
-        ReplySlot(Box::new(respond))
+impl Responder {
+    /// Creates a responder that passes the response to `respond`. Dropping the responder drops
+    /// `respond`.
+    pub fn new(respond: impl FnOnce(Bytes) + Send + Sync + 'static) -> Responder {
+        Responder(Box::new(respond))
     }
 
     /// Sends the response. It is lost if the other side has given up.
@@ -134,16 +129,13 @@ impl ReplySlot {
     }
 }
 
-/// A response or verdict on its way from the application to the swarm's task. The queue needs no
+/// A response or validation on its way from the application to the swarm's task. The queue needs no
 /// limit of its own, because each delivered request or gossip message gets at most one answer.
 #[derive(Debug)]
 pub(crate) enum Answer {
-    /// A response to a member.
     Reply(ResponseChannel<Bytes>, Bytes),
-    /// A response to a peer that is not a committee member.
     OtherReply(ResponseChannel<Bytes>, Bytes),
-    /// The application's decision on a gossiped message.
-    Verdict(GossipId, Verdict),
+    Validation(GossipId, Validation),
 }
 
 /// A response too large to be sent.

@@ -1,10 +1,10 @@
-//! A channel whose room and order are divided among the *owners* of its items, such as the peers
-//! that have sent them.
+//! A channel whose room and order are divided among the owners of its items, such as the peers that
+//! have sent them.
 //!
-//! Each owner has a *portion* of its own, in bytes, so a flood blocks only its owner. Items leave
-//! in *rounds*, in which each owner may pass an eighth of a portion. An owner whose item exceeds
-//! that sits out the next rounds. This is start-time fair queueing (Goyal, Vin and Cheng, SIGCOMM
-//! 1996) with a coarse clock.
+//! Each owner has a portion of its own, in bytes, so a flood blocks only its owner. Items leave in
+//! rounds, in which each owner may pass an eighth of a portion. An owner whose item exceeds that
+//! sits out the next rounds. This is start-time fair queueing (Goyal, Vin and Cheng, SIGCOMM 1996)
+//! with a coarse clock.
 //!
 //! Within a round, items keep their order of arrival. Strict turns would let one peer's short vote
 //! overtake another's long batch all the time, and the receiver would then fetch that batch again.

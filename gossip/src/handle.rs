@@ -1,10 +1,5 @@
-//! The handle through which the *application*, the code that uses this crate, sends messages and
-//! manages peers. The *swarm* is the peer-to-peer network stack behind the handle, and runs in its
-//! own task. This file also has the state that the handle and that task share.
-//!
-//! The *address book* lists the peers that the swarm dials and keeps connected. A *visit* is a
-//! temporary entry in it. A peer's *outbox* is the queue of one-way messages that wait to be sent
-//! to it.
+//! The handle through which the application sends messages and manages peers, and the state that it
+//! shares with the swarm's task.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -22,7 +17,7 @@ use tokio::sync::{Notify, mpsc, oneshot, watch};
 use crate::config::{
     GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, PeerAddr, REQUEST_BYTES_MAX,
 };
-use crate::event::{Answer, GossipId, PublishError, RequestError, SendError, Verdict};
+use crate::event::{Answer, GossipId, PublishError, RequestError, SendError, Validation};
 use crate::handshake::HandshakeResults;
 use crate::outbox::Outbox;
 
@@ -74,7 +69,6 @@ pub struct Stats {
     pub restarts: u64,
 }
 
-/// The live counters behind `Stats`, which documents each field.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     pub(crate) messages_sent: AtomicU64,
@@ -96,10 +90,8 @@ pub(crate) fn count(counter: &AtomicU64, n: u64) {
     counter.fetch_add(n, Ordering::Relaxed);
 }
 
-/// Commands to the swarm's task.
 #[derive(Debug)]
 pub(crate) enum Command {
-    /// Sends a request to `peer`, and delivers the result through `answer`.
     Request {
         peer: PeerId,
         body: Bytes,
@@ -107,9 +99,10 @@ pub(crate) enum Command {
         as_other: bool,
         answer: oneshot::Sender<Result<Bytes, RequestError>>,
     },
-    /// Publishes gossip.
-    Publish { topic: String, body: Bytes },
-    /// Lets a test run a closure on the libp2p swarm.
+    Publish {
+        topic: String,
+        body: Bytes,
+    },
     #[cfg(test)]
     Do(TestAction),
 }
@@ -117,7 +110,6 @@ pub(crate) enum Command {
 #[cfg(test)]
 pub(crate) type Swarm = libp2p::Swarm<crate::behaviour::Behaviour>;
 
-/// A closure that a test runs on the libp2p swarm, inside the swarm's task.
 #[cfg(test)]
 pub(crate) struct TestAction(pub(crate) Box<dyn FnOnce(&mut Swarm) + Send>);
 
@@ -128,7 +120,6 @@ impl std::fmt::Debug for TestAction {
     }
 }
 
-/// A peer, shared by the handle and the swarm's task.
 #[derive(Debug)]
 pub(crate) struct Peer {
     /// The peer's addresses. The list is empty for a peer outside the address book.
@@ -138,7 +129,6 @@ pub(crate) struct Peer {
     /// The wire version of its newest connection; none while it is not connected.
     pub(crate) version: Option<u16>,
     pub(crate) round_trip: Option<Duration>,
-    /// The gossip topics to which the peer subscribes.
     pub(crate) topics: BTreeSet<String>,
     pub(crate) outbox: Arc<Outbox>,
 }
@@ -156,7 +146,6 @@ impl Peer {
     }
 }
 
-/// Address book and connected peers.
 #[derive(Debug, Default)]
 pub(crate) struct Book {
     pub(crate) peers: HashMap<PeerId, Peer>,
@@ -168,22 +157,18 @@ pub(crate) struct Book {
     pub(crate) to_disconnect: Vec<PeerId>,
 }
 
-/// The state that the handles, the swarm's task and the connections' tasks share.
 #[derive(Debug)]
 pub(crate) struct Shared {
-    /// Our own peer id.
     pub(crate) local: PeerId,
     /// The listening address, which is set before the first handle is created.
     pub(crate) listen: OnceLock<Multiaddr>,
     pub(crate) topics: Vec<String>,
-    /// Whether this node is outside every committee, and so can only send requests.
     pub(crate) ask_only: bool,
     pub(crate) limits: Limits,
     pub(crate) counters: Counters,
     pub(crate) handshakes: HandshakeResults,
     /// Wakes the swarm's task when the book has changed or a handshake has failed.
     pub(crate) wake: Notify,
-    /// Tells the swarm's task to exit.
     pub(crate) stop: Notify,
     book: Mutex<Book>,
 }
@@ -210,7 +195,6 @@ impl Shared {
         self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the peer's outbox, and creates an entry if the peer is unknown.
     pub(crate) fn outbox(&self, peer: PeerId) -> Arc<Outbox> {
         let mut book = self.book();
         let entry = book.peers.entry(peer).or_insert_with(|| Peer::new(&self.limits));
@@ -265,9 +249,7 @@ impl SwarmHandle {
         self.remove_if(peer, |entry| entry.is_visited);
     }
 
-    /// Sets the peer's addresses in the address book. If they have changed, wakes the swarm's task
-    /// to dial them. `is_visit` makes the entry temporary, but a visit never replaces a permanent
-    /// entry. Our own id and an empty list are ignored.
+    /// `is_visit` makes the entry temporary, but a visit never replaces a permanent entry.
     fn set_addresses(&self, peer: PeerId, addrs: Vec<Multiaddr>, is_visit: bool) {
         if peer == self.shared.local || addrs.is_empty() {
             return;
@@ -329,7 +311,6 @@ impl SwarmHandle {
         let too_large = bodies.iter().map(Bytes::len).find(|got| *got > max);
         bodies.retain(|body| body.len() <= max);
         let outbox = self.shared.book().peers.get(&peer).map(|entry| Arc::clone(&entry.outbox));
-        // `push` returns how many old messages it has dropped to make room.
         let dropped = outbox.map(|outbox| outbox.push(Instant::now(), bodies));
         count(&self.shared.counters.messages_overflowed, dropped.unwrap_or(0));
         match too_large {
@@ -390,9 +371,7 @@ impl SwarmHandle {
         }
     }
 
-    /// Checks a request's size, passes it to the swarm's task, and waits for the response.
-    /// `timeout` includes the wait for room in the command queue. `as_other` selects the protocol
-    /// for non-members.
+    /// `timeout` includes the wait for room in the command queue.
     async fn send_request(
         &self,
         peer: PeerId,
@@ -431,11 +410,10 @@ impl SwarmHandle {
         self.commands.try_send(Command::Publish { topic, body }).map_err(|_| PublishError::Full)
     }
 
-    /// Reports the application's verdict on whether a gossiped message is valid and should be
-    /// forwarded. Call this within 15 s of the message's arrival, after which the swarm forgets the
-    /// message.
-    pub fn report(&self, id: GossipId, verdict: Verdict) {
-        drop(self.answers.send(Answer::Verdict(id, verdict)));
+    /// Reports whether a gossiped message is valid and should be forwarded. Call this within 15 s
+    /// of the message's arrival, after which the swarm forgets the message.
+    pub fn report(&self, id: GossipId, validation: Validation) {
+        drop(self.answers.send(Answer::Validation(id, validation)));
     }
 
     /// Returns the connected committee members, in no particular order.

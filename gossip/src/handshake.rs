@@ -1,14 +1,12 @@
 //! The handshake at the beginning of each connection. It checks that the peer belongs to our
-//! network, and establishes the peer's *role*: whether or not it is a committee member. A
-//! connection has these layers:
+//! network, and establishes the peer's [role](PeerRole). A connection has these layers:
 //!
 //! ```text
 //! TCP · Noise (peer id) · hello (network and role) · Yamux · everything else
 //! ```
 //!
-//! Both sides send a *hello* with their protocol versions, network, genesis and a fresh nonce (see
-//! [`hello`]). A peer is disconnected if it belongs to another network or has no version in common
-//! with us. With any other peer, the connection uses the newest common version.
+//! Both sides send a [`hello`] with their protocol versions, network, genesis and a fresh nonce. A
+//! peer is disconnected if it belongs to another network or has no version in common with us.
 //!
 //! Each side then proves its role, with a proof that is bound to the other side's nonce. Only a
 //! committee member may use the protocols for messages, requests and gossip
@@ -53,7 +51,6 @@ pub const PROOF_BYTES_MAX: usize = 512;
 /// connection. An entry stays behind only if its dial fails after the handshake, so the queue is
 /// normally almost empty.
 const ADMITTED_MAX: usize = 1_024;
-/// The maximum number of failed handshakes that may wait to be reported.
 const REFUSALS_MAX: usize = 16;
 
 /// Which network a node belongs to, and which wire versions it speaks.
@@ -82,13 +79,11 @@ impl NetworkTag {
         format!("/smt/{}/{short}", self.network)
     }
 
-    /// Returns the newest version that both nodes speak.
     fn common_version(&self, other: &NetworkTag) -> Option<u16> {
         let newest = self.newest.min(other.newest);
         (newest >= self.oldest.max(other.oldest)).then_some(newest)
     }
 
-    /// Describes the supported versions, as in `wire version 9` or `wire versions 9 to 10`.
     fn versions(&self) -> String {
         let NetworkTag { oldest, newest, .. } = self;
         if oldest == newest {
@@ -105,7 +100,6 @@ impl fmt::Display for NetworkTag {
     }
 }
 
-/// Displays bytes in hexadecimal.
 struct Hex<'a>(&'a [u8]);
 
 impl fmt::Display for Hex<'_> {
@@ -127,14 +121,15 @@ pub struct Challenge {
     pub nonce: [u8; NONCE_BYTES],
 }
 
-/// A peer's role on one connection.
+/// A peer's *role* on one connection: whether it has proven to be a committee member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PeerRole {
     /// A committee member, which may send messages, requests and gossip. The bytes identify the
     /// member, and this crate only compares them. If a member connects under a new peer id, its
     /// connections under other ids are closed.
     Member(Vec<u8>),
-    /// A peer of the same network that is not a committee member.
+    /// A peer of the same network that is not a committee member, such as a follower. Identifiers
+    /// call these *other* peers.
     Other,
 }
 
@@ -158,10 +153,10 @@ pub trait Admission: fmt::Debug + Send + Sync {
         let _ = (member, peer);
     }
 
-    /// Returns the number of the *sender* that `peer` counts as. Each sender gets its own memory for
+    /// Returns the number of the sender that `peer` counts as. Each sender gets its own memory for
     /// one message of the largest size and its own portions of the application's queue, so its
-    /// messages arrive whatever the others do. There must be few numbers, and a member must keep its
-    /// number when it changes its peer id.
+    /// messages arrive whatever the others do. There must be few numbers, and a member must keep
+    /// its number when it changes its peer id.
     fn sender_number(&self, peer: PeerId) -> Option<usize> {
         let _ = peer;
         None
@@ -198,11 +193,9 @@ pub enum HandshakeError {
     Proof(String),
 }
 
-/// The result of a handshake.
 #[derive(Debug)]
 pub(crate) struct Greeted {
     pub(crate) role: PeerRole,
-    /// The wire version of the connection.
     pub(crate) version: u16,
 }
 
@@ -211,17 +204,13 @@ pub(crate) struct Greeted {
 #[derive(Debug, Default)]
 pub(crate) struct HandshakeResults(Mutex<Waiting>);
 
-/// The results of handshakes that the swarm's task has not collected yet.
 #[derive(Debug, Default)]
 struct Waiting {
-    /// Finished handshakes whose connections the swarm has not seen yet.
     admitted: VecDeque<(PeerId, Multiaddr, Greeted)>,
-    /// Failed handshakes that have not been reported yet.
     refusals: Vec<(PeerId, HandshakeError)>,
 }
 
 impl HandshakeResults {
-    /// Runs `change` under the lock, ignoring poisoning.
     fn with<T>(&self, change: impl FnOnce(&mut Waiting) -> T) -> T {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -239,8 +228,7 @@ impl HandshakeResults {
         });
     }
 
-    /// Removes and returns the handshake result for a connection that is being established. Each
-    /// result is used only once.
+    /// Removes and returns the handshake result for a connection that is being established.
     fn take(&self, peer: PeerId, addr: &Multiaddr) -> Option<Greeted> {
         let addr = without_peer_id(addr);
         self.with(|waiting| {
@@ -260,7 +248,6 @@ impl HandshakeResults {
         });
     }
 
-    /// Returns the handshakes that have failed since the last call.
     pub(crate) fn refusals(&self) -> Vec<(PeerId, HandshakeError)> {
         self.with(|waiting| std::mem::take(&mut waiting.refusals))
     }

@@ -1,6 +1,5 @@
-//! The queue that carries incoming network events to the *application*, the code that uses this
-//! crate. It is a [`fair`] channel, so a sender can neither take another's room nor delay it by
-//! more than a round.
+//! The queue that carries incoming network events to the application. It is a [`fair`] channel, so
+//! a sender can neither take another's room nor delay it by more than a round.
 //!
 //! A one-way message that does not fit waits in its connection, which stops reading and so slows
 //! the sender down. Any other event is dropped, because the swarm's task must never wait.
@@ -36,17 +35,12 @@ impl EventReceiver {
 enum Portion {
     /// One-way messages. Under load they keep their portion full, so nothing else may depend on it.
     Messages(Option<usize>),
-    /// Requests and gossip.
     Requests(Option<usize>),
-    /// The opening and closing of connections.
     Connections(Option<usize>),
-    /// The requests of all non-members.
     OtherRequests,
-    /// The swarm's own reports.
     Swarm,
 }
 
-/// The sending end of the application's queue. Clones share its limits.
 #[derive(Debug, Clone)]
 pub(crate) struct Inbox {
     queue: fair::Sender<Portion, SwarmEvent>,
@@ -54,23 +48,19 @@ pub(crate) struct Inbox {
 }
 
 impl Inbox {
-    /// Creates the queue and returns both its ends.
     pub(crate) fn new(limits: &Limits, admission: Arc<dyn Admission>) -> (Self, EventReceiver) {
         let (queue, receiver) = fair::channel(limits.inbox_count_max, limits.inbox_bytes_max);
         (Self { queue, admission }, EventReceiver { queue: receiver })
     }
 
-    /// Queues an event, or drops it if its portion is full. Returns whether it was queued.
     pub(crate) fn offer(&self, event: SwarmEvent) -> bool {
         self.queue.offer(self.portion(&event), event.body_bytes(), event)
     }
 
-    /// Waits until the event's portion has room, and queues it.
     pub(crate) async fn send(&self, event: SwarmEvent) {
         self.queue.send(self.portion(&event), event.body_bytes(), event).await;
     }
 
-    /// Waits until the application has dropped its end.
     pub(crate) async fn closed(&self) {
         self.queue.closed().await;
     }

@@ -12,7 +12,7 @@
 //!   [`Limits::backlog_age_max`], the backlog is dropped instead of delivered.
 //! * [`SwarmHandle::request`]: a request and its response, for what is large or needs a reply.
 //! * [`SwarmHandle::publish`]: gossip to all subscribers of a topic. Gossip is passed on only after
-//!   the application's [`Verdict::Accept`].
+//!   the application's [`Validation::Accept`].
 //!
 //! All memory is bounded: the queues of outgoing messages, the buffers of the stream multiplexer
 //! Yamux, the bodies being read, and the events that wait for the application. Those are divided
@@ -23,8 +23,8 @@
 //! disconnected. Committee members may do all of the above; other peers may only send a few small
 //! requests ([`SwarmEvent::OtherRequest`]) and receive nothing else.
 //!
-//! If libp2p panics, the swarm is built again on the same port and redials its *address book*, the
-//! peers that the application wants to stay connected to.
+//! If libp2p panics, the swarm is built again on the same port and redials its [address
+//! book](PeerAddr).
 #![cfg_attr(
     test,
     allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
@@ -56,7 +56,7 @@ pub use config::{
 };
 pub use driver::spawn;
 pub use event::{
-    GossipId, PublishError, ReplyError, ReplySlot, RequestError, SendError, SwarmEvent, Verdict,
+    GossipId, PublishError, ReplyError, RequestError, Responder, SendError, SwarmEvent, Validation,
 };
 pub use handle::{PeerStatus, Stats, SwarmHandle};
 pub use handshake::{

@@ -1,11 +1,10 @@
 //! The libp2p protocol for one-way messages between committee members. Each connection has one
 //! long-lived stream in each direction.
 //!
-//! The *application*, the code that uses this crate, puts messages into the peer's send queue, its
-//! [`crate::outbox::Outbox`]. The connection's own task (a libp2p `ConnectionHandler`) writes them
-//! to the stream, and passes incoming messages directly to the application. So a small message
-//! costs one task wake-up and at most one packet. Opening a stream for each message would cost a
-//! dozen of both.
+//! The application puts messages into the peer's send queue, its [`crate::outbox::Outbox`]. The
+//! connection's own task (a libp2p `ConnectionHandler`) writes them to the stream, and passes
+//! incoming messages directly to the application. So a small message costs one task wake-up and at
+//! most one packet. Opening a stream for each message would cost a dozen of both.
 //!
 //! Nothing is acknowledged or sent twice, because the application retransmits what it still needs.
 //!
@@ -56,7 +55,7 @@ impl Behaviour {
         Self { parts: Arc::new(parts) }
     }
 
-    /// Creates the handler for a new connection. All connections to one peer share its outbox.
+    /// All connections to one peer share its outbox.
     fn handler(&self, connection: ConnectionId, peer: PeerId) -> Handler {
         Handler::new(Arc::clone(&self.parts), connection, peer, self.parts.shared.outbox(peer))
     }

@@ -1,9 +1,8 @@
 //! The queue of one-way messages that wait to be sent to one peer. It is unrelated to the outbox of
 //! a channel between shards.
 //!
-//! The node pushes messages. A peer can have several connections, each with one outgoing stream,
-//! and the newest stream takes the messages. The queue does no I/O and reads no clock, so callers
-//! pass the time.
+//! A peer can have several connections, each with one outgoing stream, and the newest stream takes
+//! the messages. The queue does no I/O and reads no clock, so callers pass the time.
 
 use std::{
     collections::VecDeque,
@@ -29,12 +28,10 @@ pub(crate) struct Outbox {
     state: Mutex<State>,
 }
 
-/// The part of an outbox that its lock protects.
 #[derive(Debug, Default)]
 struct State {
     /// The messages, oldest first, each with the time at which it was queued.
     waiting: VecDeque<(Instant, Bytes)>,
-    /// The total size of the messages in `waiting`.
     bytes: usize,
     /// The connections that have an outgoing stream, each with the waker of its task. The newest
     /// stream is last.
@@ -79,7 +76,6 @@ impl Outbox {
         self.state().drop_while(|state| state.waiting.front().is_some_and(is_old))
     }
 
-    /// Takes the messages for one write, oldest first.
     pub(crate) fn take(&self) -> Vec<Bytes> {
         let mut state = self.state();
         let (mut messages, mut bytes) = (Vec::new(), 0usize);
@@ -97,7 +93,6 @@ impl Outbox {
         self.state().waiting.len()
     }
 
-    /// Registers the stream that `connection` has just opened.
     pub(crate) fn writer(&self, connection: ConnectionId) -> Writer<'_> {
         self.state().writers.push((connection, Waker::noop().clone()));
         Writer { outbox: self, connection }
@@ -110,9 +105,9 @@ impl Outbox {
     }
 }
 
-/// A stream's claim on the outbox. Only the newest stream writes, so that two connections do not
-/// interleave messages, and a peer that has reconnected need not wait until its old connection
-/// times out.
+/// A stream's right to take messages from the outbox. Only the newest stream writes, so that two
+/// connections do not interleave messages, and a peer that has reconnected need not wait until its
+/// old connection times out.
 #[derive(Debug)]
 pub(crate) struct Writer<'a> {
     outbox: &'a Outbox,
@@ -120,8 +115,6 @@ pub(crate) struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// Returns `Ready` if messages are waiting and this is the newest stream. Otherwise stores the
-    /// task's waker.
     pub(crate) fn poll_ready(&self, cx: &Context<'_>) -> Poll<()> {
         let mut state = self.outbox.state();
         if self.is_newest(&state) && !state.waiting.is_empty() {
@@ -133,8 +126,7 @@ impl Writer<'_> {
         Poll::Pending
     }
 
-    /// Drops all messages if this is the newest stream, and returns their number. This is called
-    /// when a stream has failed, because the backlog is then stale.
+    /// Drops all messages if this is the newest stream, and returns their number.
     pub(crate) fn clear(self) -> u64 {
         self.outbox.state().drop_while(|state| self.is_newest(state))
     }
@@ -145,7 +137,6 @@ impl Writer<'_> {
 }
 
 impl Drop for Writer<'_> {
-    /// Unregisters the stream, and wakes the newest remaining stream so that it takes over.
     fn drop(&mut self) {
         let mut state = self.outbox.state();
         state.writers.retain(|(id, _)| *id != self.connection);
@@ -156,7 +147,6 @@ impl Drop for Writer<'_> {
 }
 
 impl State {
-    /// Drops the oldest message as long as `condition` holds, and returns how many were dropped.
     fn drop_while(&mut self, condition: impl Fn(&Self) -> bool) -> u64 {
         let mut dropped = 0u64;
         while condition(self) && self.pop().is_some() {
@@ -165,7 +155,6 @@ impl State {
         dropped
     }
 
-    /// Removes and returns the oldest message.
     fn pop(&mut self) -> Option<Bytes> {
         let (_, message) = self.waiting.pop_front()?;
         self.bytes = self.bytes.saturating_sub(message.len());

@@ -295,7 +295,7 @@ async fn gossip_reaches_sixteen_swarms_on_one_address() {
         let mut seen = std::collections::BTreeSet::new();
         while seen.len() < 30 {
             let (topic, id, body) = node.gossip().await;
-            node.handle.report(id, Verdict::Accept);
+            node.handle.report(id, Validation::Accept);
             assert!(seen.insert((topic, body[0])), "delivered twice");
         }
         assert!(!seen.iter().any(|(_, from)| usize::from(*from) == n));
@@ -309,13 +309,13 @@ async fn only_accepted_gossip_is_passed_on() {
     let mut c = start(config(3, &["t"])).await;
     b.handle.add_peer(c.entry());
     until("line", || a.handle.subscribers("t") == 1 && b.handle.subscribers("t") == 2).await;
-    for (body, verdict) in
-        [("bad", Verdict::Reject), ("late", Verdict::Ignore), ("good", Verdict::Accept)]
+    for (body, validation) in
+        [("bad", Validation::Reject), ("late", Validation::Ignore), ("good", Validation::Accept)]
     {
         a.handle.publish("t", Bytes::from(body)).unwrap();
         let (_, id, got) = b.gossip().await;
         assert_eq!(got, body);
-        b.handle.report(id, verdict);
+        b.handle.report(id, validation);
     }
     let (topic, _, got) = c.gossip().await;
     assert_eq!((topic.as_str(), &got[..]), ("t", &b"good"[..]));
@@ -539,7 +539,7 @@ async fn timed_costs_of_messages_and_gossip() {
         for node in &mut nodes {
             for _ in 0..8 {
                 let (_, id, _) = node.gossip().await;
-                node.handle.report(id, Verdict::Accept);
+                node.handle.report(id, Validation::Accept);
             }
         }
         tokio::time::sleep(Duration::from_secs(1)).await;

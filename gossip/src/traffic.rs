@@ -12,7 +12,6 @@ use futures::{AsyncRead, AsyncWrite};
 
 use crate::handle::{Shared, count};
 
-/// A socket whose bytes are counted.
 pub(crate) struct Counted<S> {
     pub(crate) socket: S,
     pub(crate) shared: Arc<Shared>,

@@ -2,9 +2,6 @@
 //!
 //! The fuzz targets (`node/fuzz`) run the connections' real decoders over a stream in memory. The
 //! test attacker in `gossip/hostile` uses the real handshake on connections that it manages itself.
-//!
-//! In the handshake, each side sends a *hello* that names its network, and then proves its *role*:
-//! whether it is a committee member. An `Admission` creates and verifies these proofs.
 
 use std::{
     io::{self, Cursor, Read as _},
@@ -51,7 +48,6 @@ impl AsyncWrite for ScriptedPeer<'_> {
     }
 }
 
-/// Returns the error for a handshake with a `ScriptedPeer` that is pending, which cannot happen.
 fn never() -> io::Error {
     io::Error::other("a stream in memory never waits")
 }

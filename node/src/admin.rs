@@ -1,15 +1,5 @@
 //! The operators' commands other than `smt-node run`.
 //!
-//! | module | command |
-//! | --- | --- |
-//! | [`status`] | `smt-node status`, `smt-node peers` |
-//! | [`seat`] | `smt-node seat`, `smt-node rules`, `smt-node budgets` |
-//! | [`config`] | `smt-node config show` |
-//! | [`check`] | `smt-node db check` |
-//! | [`snapshot`] | `smt-node snapshot export`, `smt-node snapshot import` |
-//! | `prune` | `smt-node db prune` |
-//! | `log_level` | `smt-node log-level` |
-//!
 //! The guides for node operators are in `docs/operate`.
 
 pub mod check;

@@ -1,13 +1,5 @@
-//! `smt-node archive`: the commands with which operators and auditors work on an *archive*, a
-//! directory of immutable files with the shards' history. They need no running node.
-//!
-//! | module | commands |
-//! | --- | --- |
-//! | `common` | shared code that checks the genesis, parses dates and displays progress |
-//! | `verify`, `fetch`, `prune` | verify the files, copy missing files, and delete old files |
-//! | `export` | writes tables for other programs |
-//! | `audit` | `receipt`, `statement` and `verify-statement` |
-//! | `restart` | reads an archive's last payments for `genesis build` |
+//! `smt-node archive`: the commands with which operators and auditors work on an
+//! [archive](smt_archive).
 
 mod audit;
 mod common;

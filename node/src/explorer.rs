@@ -62,7 +62,6 @@ impl ExplorerCommand {
     }
 }
 
-/// Parses `--endpoint`, which is embedded in a public page.
 fn endpoint(text: &str) -> anyhow::Result<EndpointUrl> {
     let url: EndpointUrl = text.parse()?;
     ensure!(

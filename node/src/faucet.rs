@@ -1,5 +1,5 @@
 //! `smt-node faucet`: creates the key of a test network's faucet, the account that gives out free
-//! test money. A node started with `smt-node run --faucet-key` pays from that account.
+//! test money.
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
@@ -52,7 +52,6 @@ impl FaucetCommand {
     }
 }
 
-/// Generates a random key, and writes its seed in hex to `file`, which must not exist yet.
 fn create_key(file: &Path) -> anyhow::Result<SecretKey> {
     ensure!(!file.exists(), "{} already exists and is not overwritten", file.display());
     let seed = Seed::generate()?;

@@ -1,14 +1,5 @@
 //! `smt-node genesis`: creates the files from which a new network starts. These are the genesis,
-//! the replicas' keys, and the *address book*, which lists each replica's operator and address.
-//!
-//! | module | command |
-//! | --- | --- |
-//! | `operator` | `genesis operator`: creates an operator's secret keys and public file |
-//! | `build` | `genesis build`: builds the genesis from public files alone |
-//! | `export` | `genesis export`: exports a stopped node's store, so that a new network can continue from it |
-//! | `restart`, `successor` | `smt-node restart`: ends a network as planned, and prepares the state directories of the next |
-//! | `words` | formats the output of `genesis show` and of the other commands |
-//! | `development` | `genesis --seed`: creates a development network with all its keys |
+//! the replicas' keys, and the [address book](smt_genesis::AddressBook).
 
 mod build;
 mod development;
@@ -89,13 +80,10 @@ impl GenesisCommand {
     }
 }
 
-/// Runs `genesis show`: validates the genesis at `path`, and prints a description of it. If `path`
-/// is a directory with an address book, the description also names the operators.
 fn show(path: &Path) -> anyhow::Result<()> {
     let file = if path.is_dir() { path.join(GENESIS_FILE) } else { path.to_owned() };
     let book = Some(path.join(NETWORK_FILE)).filter(|book| book.exists());
     let (genesis, _, hash, book) = network_from(&file, book.as_deref())?;
-    // Verify each replica's proof that it has the secret keys for its seat.
     smt_genesis::network::check_possession(&genesis)?;
     let source = if book.is_some() {
         format!(

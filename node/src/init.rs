@@ -1,7 +1,5 @@
 //! `smt-node init`: creates a node's network identity, or permits a replica's first start.
 //!
-//! The identity is the libp2p key from which the node's peer id is derived.
-//!
 //! A first start needs permission because an empty state directory could also mean that the store
 //! was lost, and a replica that has forgotten its votes could contradict them. The permission is a
 //! file in the state directory, which `smt-node run` deletes once it has created the store.

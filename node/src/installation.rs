@@ -1,5 +1,5 @@
 //! Finds the installed `smt-node` executable, its compiled circuits, and a directory for proving
-//! keys. Commands use this module to load circuits and to start child processes.
+//! keys.
 //!
 //! The executable is `PREFIX/bin/smt-node`, and its files are in `PREFIX/share/smt-node`. The
 //! prefix is the unpacked release archive, or `/usr` for the Debian package. The prefix can be
@@ -9,7 +9,6 @@ use smt_zk::artefacts;
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
-/// The error for a compiled circuit that is in none of the searched directories.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "the compiled circuit {name} is not in {searched}; install the whole archive or the Debian \
@@ -40,7 +39,6 @@ pub(crate) fn key_folder(given: Option<&Path>) -> PathBuf {
     given.map_or_else(|| cache().join("smt-node"), Path::to_owned)
 }
 
-/// Returns the user's cache directory by the XDG convention, or `/var/cache` if there is none.
 fn cache() -> PathBuf {
     let choices = [
         env::var_os("XDG_CACHE_HOME").map(PathBuf::from),
@@ -63,8 +61,7 @@ pub(crate) fn program() -> io::Result<PathBuf> {
     replaced.map_or_else(|| running.canonicalize(), |name| Ok(PathBuf::from(name)))
 }
 
-/// Returns the installation's prefix. Falls back to `/usr`, the Debian package's prefix, if the
-/// program's path is unknown.
+/// Falls back to `/usr`, the Debian package's prefix, if the program's path is unknown.
 fn prefix() -> PathBuf {
     program().unwrap_or_default().ancestors().nth(2).unwrap_or(Path::new("/usr")).to_owned()
 }

@@ -1,12 +1,6 @@
 //! `smt-node join`: runs a node like `smt-node run`, given only an endpoint's URL and the genesis
 //! hash.
 //!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`cli`] | the command: fills in missing settings, and saves the network in the wallet |
-//! | `endpoint` | fetches the genesis and the bootnodes, and verifies them |
-//! | `progress` | reports the node's progress until it is ready |
-//!
 //! The user trusts only the hash. The genesis must match it, and a bootnode's address must be
 //! signed by a key that holds a seat according to the genesis or a chain of hand-overs. So an
 //! endpoint can keep the node from joining, but cannot lead it to another network.

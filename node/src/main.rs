@@ -185,9 +185,9 @@ fn main() -> ExitCode {
     }
 }
 
-/// Sets up logging and runs a command that starts nodes (`dev`, `run` or `join`). Such a command
-/// merges its `settings` from defaults, a file, the environment and flags. The caller loads the
-/// settings before logging is set up, because they contain the log filter, which `filter` extracts.
+/// Sets up logging and runs a command that starts nodes (`dev`, `run` or `join`). The caller loads
+/// the settings before logging is set up, because they contain the log filter, which `filter`
+/// extracts.
 fn with_settings<S: Settings>(
     settings: Result<Layered<S>, ConfigError>,
     filter: impl FnOnce(&S) -> String,
@@ -236,7 +236,6 @@ fn warn_of_unknown_variables(ignored: &[String]) {
     }
 }
 
-/// Returns a command's exit code. An error is printed, and becomes exit code 1.
 fn exit_code(result: anyhow::Result<ExitCode>) -> ExitCode {
     result.unwrap_or_else(|error| {
         say(&without_passwords(&format!("error: {error:#}")));
@@ -255,7 +254,6 @@ fn with_logging(flag: Option<&str>, run: impl FnOnce() -> ExitCode) -> ExitCode 
     }
 }
 
-/// Formats an error and its causes as one line.
 fn chain(error: ConfigError) -> String {
     format!("{:#}", anyhow::Error::new(error))
 }

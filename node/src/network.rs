@@ -94,8 +94,6 @@ impl NetworkCommand {
     }
 }
 
-/// Reads or fetches a network's genesis, and saves it with the name and the endpoints in the wallet
-/// at `dir`.
 fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
     let file = match &flags.genesis {
         Some(path) => {
@@ -133,7 +131,6 @@ fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
     Ok(remote.genesis(flags.genesis_hash)?.to_bytes())
 }
 
-/// Lists the named networks of the wallet at `dir`, followed by the built-in name `local`.
 fn list(dir: &Path) -> Result<Report, Failure> {
     let names = Names::read(dir)?;
     let (default, local) = (names.default_name(), NetworkName::local());

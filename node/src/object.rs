@@ -1,30 +1,4 @@
-//! `smt-node object …`: the commands for writing programs and using shared objects. This file
-//! dispatches each subcommand to its module.
-//!
-//! | module | what |
-//! | --- | --- |
-//! | [`cli`] | the flags |
-//! | `session` | the connection to a node, through which objects are looked up and read |
-//! | `shard` | chooses the shard in which a command works |
-//! | `program` | verifies an object's program and description against a signed state |
-//! | `operate` | the key that signs, and its calls through `smt-client` |
-//! | `call` | lists, reads and calls an object's methods |
-//! | `requested` | the call in a request that `wallet send` is given |
-//! | `trace` | waits for the messages of a call |
-//! | `assets` | the names and amounts of tokens and inscriptions |
-//! | `template` | the SDK and the client libraries, as files to copy |
-//! | `new` | the folder of a new program |
-//! | `build`, `files` | compiles a program to a module; paths in written files |
-//! | `registry` | calls the registry |
-//! | `purchase`, `storage` | buys storage and gas; `show`, `fund`, `release` and `remove` |
-//! | `gas` | what is left of an object's gas and what its methods cost; `rates` |
-//! | `ownership`, `replies` | `hand-over`; failed replies and `retry` |
-//! | `publish` | uploads programs, creates and upgrades objects |
-//! | `pool` | creates and seals a shielded pool for the wallet |
-//! | `preview` | what an upgrade or a removal would delete |
-//! | `inspect`, `entries` | `watch`, `logs`, `replay` and `state`; what the entries of a state mean |
-//! | `client` | writes clients in TypeScript, Python and Rust |
-//! | `dev` | compiles, upgrades and serves a page while a program is written |
+//! `smt-node object …`: the commands for writing programs and using shared objects.
 
 mod assets;
 mod build;
@@ -85,8 +59,8 @@ impl ObjectCommand {
     }
 }
 
-/// Dispatches a subcommand. The connection and the signing key are set up lazily, because some
-/// subcommands work offline and loading a key can prompt for a passphrase.
+/// The connection and the signing key are set up lazily, because some subcommands work offline and
+/// loading a key can prompt for a passphrase.
 fn run(command: ObjectCommand) -> Result<Report, Failure> {
     let ObjectCommand { common: Common { mut choice, rpc, json }, shard, action } = command;
     if matches!(action, Action::Dev(_)) {
@@ -123,8 +97,8 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
                 }
                 key(&session, &flags.signer)
             };
-            // A closed (access-restricted) network reveals an object's errors only to its owner. So
-            // try to load the key, which also logs in. The rest of the output needs no key.
+            // A closed network reveals an object's errors only to its owner. So try to load the
+            // key, which also logs in. The rest of the output needs no key.
             if session.info.closed
                 && flags.holder.is_some()
                 && let Err(failure) = existing_key()
@@ -166,7 +140,6 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             // An early failure must not look final if an earlier command may have signed the call.
             session().and_then(run).map_err(|failure| flags.once.guard(&dir, &start, failure))
         }
-        // `read_with_login` loads the key and logs in only if the node demands a login.
         Action::Watch(flags) => session()?
             .read_with_login(&flags.signer, |session| inspect::watch(session, flags, json)),
         Action::Logs(flags) => {
@@ -181,8 +154,6 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
     }
 }
 
-/// Runs `object build`: compiles a program, writes the WebAssembly module to `--out` if that is
-/// given, and reports the module's size and hash.
 fn compile(flags: &Build) -> Result<Report, Failure> {
     let (module, description) = compile_program(&flags.folder)?;
     if let Some(out) = &flags.out {

@@ -1,11 +1,5 @@
 //! `smt-node prove`: makes recursive proofs of a running network's state.
 //!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`source`] | gets genesis, headers and proofs from a node; submits proofs |
-//! | [`cli`] | the command's loop |
-//! | [`child`] | keeps a prover running beside a node |
-//!
 //! [`smt_proofs::Worker`] decides what to prove. It continues from the proofs that nodes already
 //! have, so a prover can be killed at any time, moved, or run twice. Payments take precedence over
 //! proofs, so the prover is a separate process that has the lowest priority and leaves one core

@@ -1,5 +1,5 @@
 //! `smt-node reference DIR`: generates the pages of `docs/reference`, or the manual pages, from the
-//! code. [`rpc`] generates the pages about JSON-RPC.
+//! code.
 
 pub mod rpc;
 
@@ -52,7 +52,6 @@ impl ReferenceCommand {
     }
 }
 
-/// Renders `commands.md`, the help of every command as Markdown.
 fn commands(program: Command) -> String {
     let options = MarkdownOptions::new()
         .title("Commands".to_owned())
@@ -129,7 +128,6 @@ fn doc_comment(source: &str, field: &str) -> String {
     lines.join(" ")
 }
 
-/// Renders `metrics.md`, the list of all metrics that a node serves.
 fn metrics() -> String {
     format!(
         "# Metrics\n\nA node serves these at `GET /metrics`. \

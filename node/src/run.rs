@@ -1,17 +1,7 @@
 //! `smt-node run`: runs one replica or follower in this process.
 //!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`settings`] | the settings and their validation |
-//! | [`replica_files`] | genesis, address book and keys, checked against each other before anything is opened |
-//! | `admission` | checks the settings for admission to a closed network |
-//! | `faucet` | checks a faucet's settings against the network |
-//! | `addresses` | chooses the addresses to listen at and to announce |
-//! | `start` | the steps from reading the files to reporting that the node is ready |
-//! | [`cli`] | the command line, and the loop that supervises, restarts and stops the node |
-//!
-//! A replica finds its peers in the *address book*, a file that is created with the genesis. It can
-//! also ask any running replica, because replicas sign their addresses and exchange them
+//! A replica finds its peers in the [address book](smt_genesis::AddressBook). It can also ask any
+//! running replica, because replicas sign their addresses and exchange them
 //! ([`smt_replica::peers`]). It keeps dialling its peers with back-off, so the processes can start
 //! in any order.
 //!

@@ -8,8 +8,6 @@
 //! - The person who coordinates a test network may generate its key alone, with `smt_zk::solo`.
 //! - A network with real money needs a key from a multi-party setup ceremony, which is held and
 //!   verified with snarkjs.
-//!
-//! This module only handles the command line, the files and the progress reports.
 
 mod cli;
 mod exchange;

@@ -1,21 +1,11 @@
 //! Recomputes the trie's sums and hashes from the leaves up, after a batch of keys has changed.
-//! This is the second half of an update. `update.rs` first walks down to change the structure, and
-//! then calls `ascend` for each level, deepest first.
-//!
-//! - A *partition* is a subtree that is updated on its own.
-//! - A *cell* is a leaf or an inner node in memory, and a *block* is the preimage of its hash.
-//! - A *slot* is a position in the trie. A number called `slot` is that position's depth in trits
-//!   (base-3 digits). A node's hash depends on its depth.
-//! - An inner node's *skip* is the run of trits from its depth up to the trit on which it branches.
-//! - An *item* is a slot that the update has visited on its way down. Its field `at` refers to the
-//!   slot's cell, `turn` tells which child of its parent it is, and `delta` is the change of its
-//!   sum. A decrease is stored modulo 2^64, so deltas are added with wrapping.
+//! This is the second half of an [update](crate::update).
 
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than \
+    reason = "arithmetic kernel: child_indices are 0 to 2, depths at most 162, and a batch has fewer than \
               2^32 items"
 )]
 
@@ -40,8 +30,8 @@ impl Partition {
                 if node.children_count() >= 2 {
                     // Fast path: the cell itself stores all skipped trits. If it does not,
                     // `self.block` below gets them from a key under the node.
-                    if let Some(skip) = short_skip(node, node.branch - item.slot) {
-                        blocks.push(inner_block(item.slot, &skip, &node.hashes, node.sum));
+                    if let Some(skip) = short_skip(node, node.branch - item.depth) {
+                        blocks.push(inner_block(item.depth, &skip, &node.hashes, node.sum));
                         continue;
                     }
                 } else {
@@ -56,7 +46,7 @@ impl Partition {
                     self.drop_node(number);
                 }
             }
-            if let Some(block) = self.block(item.at, item.slot) {
+            if let Some(block) = self.block(item.at, item.depth) {
                 blocks.push(block);
             }
         }
@@ -76,35 +66,27 @@ impl Partition {
             parent.delta = parent.delta.wrapping_add(item.delta);
             if let Target::Node(number) = parent.at.target() {
                 let node = self.nodes.get_mut(number);
-                node.hashes[usize::from(item.turn)] = hash;
-                node.children[usize::from(item.turn)] = item.at;
+                node.hashes[usize::from(item.child_index)] = hash;
+                node.children[usize::from(item.child_index)] = item.at;
             }
         }
     }
 
-    /// Returns the hash preimage of the cell `at` for a slot at depth `slot`, or `None` if the slot
-    /// is empty.
-    fn block(&self, at: Ref, slot: u8) -> Option<Block> {
+    fn block(&self, at: Ref, depth: u8) -> Option<Block> {
         match at.target() {
             Target::Nothing => None,
             Target::Leaf(number) => {
                 let leaf = self.leaves.get(number);
-                Some(leaf.block(slot, &leaf.content(&self.long)))
+                Some(leaf.block(depth, &leaf.content(&self.long)))
             }
             Target::Node(number) => {
                 let node = self.nodes.get(number);
-                // A very long skip is hashed as two nodes, and the slot's hash is that of the upper
-                // one. For trits that the cell does not store, the closure supplies the path of a
-                // key below the node, in the current state (`Moments::NOW`).
-                let levels = Levels::new(node, slot, || self.path_below(node, Moments::NOW));
+                let levels = Levels::new(node, depth, || self.path_below(node, Moments::NOW));
                 Some(levels.top().block())
             }
         }
     }
 
-    /// Records the finished topmost `item`, whose hash is `hash`, as the partition's root. `apex`
-    /// is a copy of the item's cell. The number of keys, `len`, was already updated on the way
-    /// down.
     fn set_root(&mut self, item: &Item, hash: Hash) {
         let PartitionRoot { sum, len, .. } = self.root;
         self.root = PartitionRoot {

@@ -2,11 +2,11 @@
 //! Cells are stored in arenas, one for leaves and one for inner nodes, and are identified by their
 //! index there.
 //!
-//! A key's *path* is the key written as 162 trits (base-3 digits). Its *head* is the first 40 trits
-//! as one number, which fits a u64 and is nearly always enough to tell keys apart. A *slot* is a
-//! position in the trie, at a depth that is counted in trits.
+//! The first 40 trits of a key's path are kept as one number, its [leading
+//! trits](smt_trie_proof::leading_trits), which fits a u64 and is nearly always enough to tell keys
+//! apart.
 //!
-//! Adding or removing a key can move a neighbouring node to a slot at another depth. The node's
+//! Adding or removing a key can move a neighbouring node to a position at another depth. The node's
 //! cell need not change for that, because it does not store its depth. A traversal derives the
 //! depth from the node above.
 
@@ -21,7 +21,6 @@ use crate::values::{ValueRef, Values, padded};
 use bytemuck::{Pod, Zeroable};
 use smt_trie_proof::{Block, Content, Hash, Key, LEADING_TRITS, leaf_block};
 
-/// The powers of three from 3^0 to 3^40.
 pub(crate) const POWERS: [u64; LEADING_TRITS as usize + 1] = {
     let mut powers = [1; LEADING_TRITS as usize + 1];
     let mut i = 1;
@@ -32,16 +31,16 @@ pub(crate) const POWERS: [u64; LEADING_TRITS as usize + 1] = {
     powers
 };
 
-/// Returns 3^(40 - `depth`), the number of possible heads with a given prefix of `depth` trits.
-/// Dividing a head by it gives that prefix. `depth` must be at most 40.
+/// Returns 3^(40 - `depth`), the number of possible leading trits with a given prefix of `depth`
+/// trits. Dividing them by it gives that prefix. `depth` must be at most 40.
 #[inline]
 pub(crate) fn span(depth: u8) -> u64 {
     POWERS[usize::from(LEADING_TRITS - depth)]
 }
 
-/// Returns the number of leading trits that two heads share.
-pub(crate) fn common_head(a: u64, b: u64) -> u8 {
-    // Binary search for the length of the common prefix. This works because heads that share `d`
+/// Returns the length of the prefix that two numbers of 40 trits share.
+pub(crate) fn common_leading(a: u64, b: u64) -> u8 {
+    // Binary search for the length of the common prefix. This works because numbers that share `d`
     // trits also share every shorter prefix.
     let (mut shared, mut apart) = (0, LEADING_TRITS + 1);
     while apart - shared > 1 {
@@ -51,11 +50,10 @@ pub(crate) fn common_head(a: u64, b: u64) -> u8 {
     shared
 }
 
-/// Returns the trit of `head` at index `branch`, which must be below 40.
+/// Returns the trit of `leading` at index `branch`, which must be below 40.
 #[inline]
-pub(crate) fn trit_of_head(head: u64, branch: u8) -> usize {
-    // The remainder is at most 2, so the cast is lossless.
-    (head / span(branch + 1) % 3) as usize
+pub(crate) fn trit_of_leading(leading: u64, branch: u8) -> usize {
+    (leading / span(branch + 1) % 3) as usize
 }
 
 /// A 24-bit position in the log that keeps cells' old contents, so that older versions of the trie
@@ -68,7 +66,6 @@ pub(crate) struct Stamp([u8; 3]);
 impl Stamp {
     pub(crate) const MAX: u32 = (1 << 24) - 1;
 
-    /// Creates a stamp from `number`, which must be at most [`Self::MAX`].
     #[inline]
     pub(crate) fn new(number: u32) -> Self {
         let [a, b, c, _] = number.to_le_bytes();
@@ -97,7 +94,6 @@ pub(crate) enum Target {
 
 impl Ref {
     pub(crate) const NOTHING: Self = Self(0);
-    /// The bit that marks a reference to a leaf.
     const LEAF: u32 = 1 << 31;
 
     #[inline]
@@ -133,42 +129,39 @@ impl Ref {
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
 #[repr(C, align(128))]
 pub(crate) struct NodeCell {
-    /// The children's hashes; [`smt_trie_proof::EMPTY_HASH`] where there is none.
     pub(crate) hashes: [Hash; 3],
     pub(crate) children: [Ref; 3],
     /// The index of the trit on which the node branches.
     pub(crate) branch: u8,
     pub(crate) stamp: Stamp,
-    /// The prefix that all keys below share, as a head. Its trits from `branch` on are zero.
-    pub(crate) head: u64,
-    /// The sum of all leaves below.
+    /// The prefix that all keys below share, as a number of 40 trits. Its trits from `branch` on
+    /// are zero.
+    pub(crate) leading: u64,
     pub(crate) sum: u64,
 }
 
 impl NodeCell {
-    /// Creates a node without children that branches on trit `branch`. `head` is the head of any
-    /// key below it.
-    pub(crate) fn new(branch: u8, head: u64, sum: u64) -> Self {
-        let rest = if branch < LEADING_TRITS { head % span(branch) } else { 0 };
-        Self { branch, head: head - rest, sum, ..Self::zeroed() }
+    /// Creates a node without children that branches on trit `branch`. `leading` has the leading
+    /// trits of any key below it.
+    pub(crate) fn new(branch: u8, leading: u64, sum: u64) -> Self {
+        let rest = if branch < LEADING_TRITS { leading % span(branch) } else { 0 };
+        Self { branch, leading: leading - rest, sum, ..Self::zeroed() }
     }
 
-    /// Whether the node branches within the first 40 trits. If so, a key's head is enough to choose
-    /// the child, and its full path is not needed.
+    /// Whether the node branches within the first 40 trits. If so, a key's leading trits are enough
+    /// to choose the child, and its full path is not needed.
     #[inline]
     pub(crate) fn is_shallow(&self) -> bool {
         self.branch < LEADING_TRITS
     }
 
-    /// Number of children.
     #[inline]
     pub(crate) fn children_count(&self) -> usize {
         self.children.iter().filter(|child| !child.is_nothing()).count()
     }
 
-    /// Iterates over the indices of the non-empty children.
-    pub(crate) fn turns(&self) -> impl Iterator<Item = usize> + '_ {
-        (0..3).filter(|&turn| !self.children[turn].is_nothing())
+    pub(crate) fn child_indices(&self) -> impl Iterator<Item = usize> + '_ {
+        (0..3).filter(|&child_index| !self.children[child_index].is_nothing())
     }
 }
 
@@ -183,16 +176,13 @@ pub(crate) struct LeafCell {
     /// The value itself if it has at most `SHORT_MAX` bytes, and otherwise its index in `Values`,
     /// the separate storage for long values. Either is padded with zeros.
     value: [u8; SHORT_MAX],
-    /// The amount that this leaf adds to the trie's total.
     pub(crate) sum: u64,
-    /// Length of the value in bytes.
     value_len: u16,
     pub(crate) stamp: Stamp,
     _unused: [u8; 3],
 }
 
 impl LeafCell {
-    /// Creates a leaf. A value that does not fit the cell is stored in `long`.
     #[inline]
     pub(crate) fn new(key: Key, value: &[u8], sum: u64, stamp: Stamp, long: &mut Values) -> Self {
         let value_len = u16::try_from(value.len())
@@ -205,7 +195,6 @@ impl LeafCell {
         Self { key, value, sum, value_len, stamp, ..Self::zeroed() }
     }
 
-    /// Returns the reference to the leaf's value if that is stored outside the cell.
     #[inline]
     pub(crate) fn long(&self) -> Option<ValueRef> {
         let ([a, b, c, d, ..], len) = (self.value, self.value_len);
@@ -213,7 +202,6 @@ impl LeafCell {
             .then_some(ValueRef { number: u32::from_le_bytes([a, b, c, d]), len })
     }
 
-    /// Returns the leaf's value, from the cell itself or from `long`.
     #[inline]
     pub(crate) fn value<'a>(&'a self, long: &'a Values) -> &'a [u8] {
         self.long().map_or_else(|| &self.value[..self.value_len.into()], |at| long.get(at))
@@ -226,9 +214,9 @@ impl LeafCell {
         self.long().map_or_else(|| padded(&self.value), |at| smt_trie_proof::content(long.get(at)))
     }
 
-    /// Returns the preimage of the leaf's hash for a slot at depth `slot`.
+    /// Returns the preimage of the leaf's hash for a position at `depth`.
     #[inline]
-    pub(crate) fn block(&self, slot: u8, content: &Content) -> Block {
-        leaf_block(slot, &self.key, content, self.value_len, self.sum)
+    pub(crate) fn block(&self, depth: u8, content: &Content) -> Block {
+        leaf_block(depth, &self.key, content, self.value_len, self.sum)
     }
 }

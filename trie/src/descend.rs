@@ -1,48 +1,38 @@
 //! Changes the trie's structure for a batch of insertions, updates and removals. This is the first
-//! half of an update. `update.rs` calls `descend` level by level from the root down, and then
-//! recomputes sums and hashes on the way up.
+//! half of an [update](crate::update).
 //!
-//! - A *partition* is a subtree that is updated on its own. Its nodes are identified by numbers.
-//! - A key's *path* is the key written in trits (base-3 digits). Its *head* is the first 40 trits
-//!   as one number. Heads are cheaper, so full paths are computed only where 40 trits are not
-//!   enough.
-//! - A node's *branch* is the index of the trit that selects its child, and that trit's value is
-//!   the *turn*. All keys below the node share the trits before the branch, the node's *prefix*.
-//! - A node's `head` is its prefix padded with zeros. The heads of its keys lie in the range of
-//!   length `span(branch)` that begins there.
-//! - A `Change` has a key's head and its position in the batch. `batch.leaf` returns the key's new
-//!   value and sum (amount), or `None` for a removal.
-//! - A *slot* is a position in the trie.
-//! - An *item* is a slot together with the range `from..to` of the sorted changes that fall below
-//!   it. Its field `at` refers to the slot's content, `slot` is its depth, and `delta` is the
-//!   change of its sum, modulo 2^64.
+//! - Full paths are computed only where a key's 40 leading trits are not enough.
+//! - All keys below a node share the trits before its `branch`, the node's prefix.
+//! - A node's `leading` is its prefix padded with zeros. The leading trits of its keys lie in the
+//!   range of length `span(branch)` that begins there.
 
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than \
+    reason = "arithmetic kernel: child_indices are 0 to 2, depths at most 162, and a batch has fewer than \
               2^32 items"
 )]
 
-use crate::cell::{NodeCell, Ref, Target, common_head, span, trit_of_head};
-use crate::partition::{Partition, turn};
+use crate::cell::{NodeCell, Ref, Target, common_leading, span, trit_of_leading};
+use crate::partition::{Partition, child_index};
 use crate::past::Moments;
 use crate::update::{Batch, Change, Item};
 use smt_trie_proof::{Key, KeyPath, LEADING_TRITS, leading_trits};
 
-/// How the changes of a slot are divided among the children of its node.
+/// How the changes of a position are divided among the children of its node.
 struct Fork {
     children: [Ref; 3],
     /// The index of the trit on which the node branches.
     branch: u8,
-    /// The offsets, within the slot's changes, at which those for child 1 and for child 2 begin.
+    /// The offsets, within the position's changes, at which those for child 1 and for child 2
+    /// begin.
     splits: [usize; 2],
 }
 
 impl Partition {
-    /// Updates the structure of the slot `item`, and appends an item to `next` for each child that
-    /// needs work. `index` is the position of `item` in its own level.
+    /// Updates the structure of the position `item`, and appends an item to `next` for each child
+    /// that needs work. `index` is the position of `item` in its own level.
     ///
     /// Two common cases take a fast path: all changes fall below an existing node, or a single
     /// change hits an existing leaf.
@@ -67,22 +57,21 @@ impl Partition {
                 // Check that the node branches within the first 40 trits, and that all changes have
                 // its prefix. They are sorted, so checking the first and the last is enough.
                 if node.is_shallow()
-                    && first.head >= node.head
-                    && last.head - node.head < span(node.branch)
+                    && first.leading >= node.leading
+                    && last.leading - node.leading < span(node.branch)
                 {
-                    // Save the node's content for older versions. That can give it a new number.
                     let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
-                    let splits = split_changes(here, node.head, node.branch);
+                    let splits = split_changes(here, node.leading, node.branch);
                     let fork = Fork { children: node.children, branch: node.branch, splits };
                     self.push_children(item, index, &fork, next);
                     return;
                 }
             }
             Target::Leaf(number) => {
-                if here.len() == 1 && *batch.key(first.position) == self.leaves.get(number).key {
-                    self.change_leaf(item, number, batch.leaf(first.position));
+                if here.len() == 1 && *batch.key(first.index) == self.leaves.get(number).key {
+                    self.change_leaf(item, number, batch.leaf(first.index));
                     return;
                 }
             }
@@ -91,21 +80,19 @@ impl Partition {
         self.reshape(item, index, changes, batch, next);
     }
 
-    /// Appends an item to `next` for each child in `fork` that gets some of the changes of `item`.
-    /// `index` is the position of `item` in its own level.
     fn push_children(&self, item: &Item, index: u32, fork: &Fork, next: &mut Vec<Item>) {
         let &Fork { children, branch, splits } = fork;
         let bounds =
             [item.from, item.from + splits[0] as u32, item.from + splits[1] as u32, item.to];
-        for turn in 0..3 {
-            let (from, to) = (bounds[turn], bounds[turn + 1]);
+        for child_index in 0..3 {
+            let (from, to) = (bounds[child_index], bounds[child_index + 1]);
             if from < to {
-                let at = children[turn];
+                let at = children[child_index];
                 next.push(Item {
                     at,
                     parent: index,
-                    turn: turn as u8,
-                    slot: branch + 1,
+                    child_index: child_index as u8,
+                    depth: branch + 1,
                     from,
                     to,
                     delta: 0,
@@ -114,10 +101,6 @@ impl Partition {
         }
     }
 
-    /// Gives the existing leaf `number` in the slot `item` a new value and sum, or removes it if
-    /// `leaf` is `None`.
-    ///
-    /// The leaf can get a new number, if an older version of the trie still needs the old leaf.
     fn change_leaf(&mut self, item: &mut Item, number: u32, leaf: Option<(&[u8], u64)>) {
         match leaf {
             Some((value, sum)) => {
@@ -136,10 +119,10 @@ impl Partition {
 
     /// Handles the cases that `descend` has no fast path for:
     ///
-    /// - the slot is empty;
-    /// - the slot has a leaf, and the changes include other keys;
-    /// - the slot has an inner node, and some changed key does not share the node's prefix;
-    /// - the slot has an inner node that branches beyond the first 40 trits.
+    /// - the position is empty;
+    /// - the position has a leaf, and the changes include other keys;
+    /// - the position has an inner node, and some changed key does not share the node's prefix;
+    /// - the position has an inner node that branches beyond the first 40 trits.
     fn reshape<B: Batch + ?Sized>(
         &mut self,
         item: &mut Item,
@@ -148,26 +131,23 @@ impl Partition {
         batch: &B,
         next: &mut Vec<Item>,
     ) {
-        // First discard removals of keys that cannot be in this slot. They change nothing, but the
-        // code below would copy or create nodes for them.
+        // First discard removals of keys that cannot be in this position. They change nothing, but
+        // the code below would copy or create nodes for them.
         let here = &mut changes[item.range()];
         let kept = retain_changes(here, |change| {
-            batch.leaf(change.position).is_some()
-                || self.may_hold(item.at, change, batch.key(change.position))
+            batch.leaf(change.index).is_some()
+                || self.may_hold(item.at, change, batch.key(change.index))
         });
         let here = &here[..kept];
         item.to = item.from + kept as u32;
         let [first, rest @ ..] = here else { return };
         let last = rest.last().unwrap_or(first);
-        let shared =
-            |change: &Change| self.shared_trits(item.at, change, batch.key(change.position));
-        // Return early if the slot needs no new inner node. Otherwise find the trit on which the
-        // new node branches, and the sum of the slot's old content.
+        let shared = |change: &Change| self.shared_trits(item.at, change, batch.key(change.index));
         let (branch, old_sum) = match item.at.target() {
             Target::Nothing => {
                 if here.len() == 1 {
-                    if let Some((value, sum)) = batch.leaf(first.position) {
-                        item.at = Ref::leaf(self.new_leaf(batch.key(first.position), value, sum));
+                    if let Some((value, sum)) = batch.leaf(first.index) {
+                        item.at = Ref::leaf(self.new_leaf(batch.key(first.index), value, sum));
                         item.delta = sum;
                         self.root.len += 1;
                     }
@@ -176,8 +156,8 @@ impl Partition {
                 (common_trits_of(first, last, batch), 0)
             }
             Target::Leaf(number) => {
-                if here.len() == 1 && *batch.key(first.position) == self.leaves.get(number).key {
-                    return self.change_leaf(item, number, batch.leaf(first.position));
+                if here.len() == 1 && *batch.key(first.index) == self.leaves.get(number).key {
+                    return self.change_leaf(item, number, batch.leaf(first.index));
                 }
                 (shared(first).min(shared(last)), self.leaves.get(number).sum)
             }
@@ -185,35 +165,34 @@ impl Partition {
                 let node = self.nodes.get(number);
                 let branch = shared(first).min(shared(last));
                 if branch >= node.branch {
-                    // All changes have the node's prefix, so the node stays. Save its content for
-                    // older versions, which can give it a new number.
+                    // All changes have the node's prefix, so the node stays.
                     let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
-                    let splits = split_changes_deep(here, node.head, node.branch, batch);
+                    let splits = split_changes_deep(here, node.leading, node.branch, batch);
                     let fork = Fork { children: node.children, branch: node.branch, splits };
                     return self.push_children(item, index, &fork, next);
                 }
                 (branch, node.sum)
             }
         };
-        // Insert a new node at the first trit in which the keys differ, and make the slot's old
+        // Insert a new node at the first trit in which the keys differ, and make the position's old
         // content, if any, one of its children. That child is now deeper, and its hash depends on
         // its depth. So it needs an item even if no change falls below it.
         let old = item.at;
-        let node = NodeCell::new(branch, first.head, old_sum);
-        let splits = split_changes_deep(here, node.head, branch, batch);
+        let node = NodeCell::new(branch, first.leading, old_sum);
+        let splits = split_changes_deep(here, node.leading, branch, batch);
         let mut children = [Ref::NOTHING; 3];
-        if let Some(turn) = self.turn_of(old, branch) {
-            children[turn] = old;
+        if let Some(child_index) = self.child_index_of(old, branch) {
+            children[child_index] = old;
             let bounds = [0, splits[0], splits[1], kept];
-            if bounds[turn] == bounds[turn + 1] {
-                let at = item.from + bounds[turn] as u32;
+            if bounds[child_index] == bounds[child_index + 1] {
+                let at = item.from + bounds[child_index] as u32;
                 let moved = Item {
                     at: old,
                     parent: index,
-                    turn: turn as u8,
-                    slot: branch + 1,
+                    child_index: child_index as u8,
+                    depth: branch + 1,
                     from: at,
                     to: at,
                     delta: 0,
@@ -226,8 +205,6 @@ impl Partition {
         item.at = Ref::node(self.new_node(node));
     }
 
-    /// Returns whether `key` can be in the subtree `at`. For a leaf, the keys must be equal. For an
-    /// inner node, `key` must have the node's prefix. `change` supplies the key's head.
     fn may_hold(&self, at: Ref, change: &Change, key: &Key) -> bool {
         match at.target() {
             Target::Nothing => false,
@@ -237,21 +214,22 @@ impl Partition {
     }
 
     /// Returns how many leading trits `key` shares with all keys in the subtree `at`. For an inner
-    /// node, this is at most its branch. `change` supplies the key's head.
+    /// node, this is at most its branch.
     fn shared_trits(&self, at: Ref, change: &Change, key: &Key) -> u8 {
-        let (head, branch) = match at.target() {
+        let (leading, branch) = match at.target() {
             Target::Nothing => return 0,
             Target::Leaf(leaf) => {
                 (leading_trits(&self.leaves.get(leaf).key), smt_trie_proof::PATH_TRITS)
             }
-            Target::Node(node) => (self.nodes.get(node).head, self.nodes.get(node).branch),
+            Target::Node(node) => (self.nodes.get(node).leading, self.nodes.get(node).branch),
         };
-        let shared = common_head(head, change.head);
+        let shared = common_leading(leading, change.leading);
         if shared < LEADING_TRITS || branch <= LEADING_TRITS {
             return shared.min(branch);
         }
-        // The heads are equal and the prefix is longer than a head, so compare full paths. An inner
-        // node stores only its head, so use the path of any key that is now below it.
+        // The leading trits are equal and the prefix is longer than they are, so compare full
+        // paths. An inner node stores only 40 trits, so use the path of any key that is now below
+        // it.
         let path = match at.target() {
             Target::Leaf(leaf) => KeyPath::new(&self.leaves.get(leaf).key),
             Target::Node(node) => self.path_below(self.nodes.get(node), Moments::NOW),
@@ -262,19 +240,19 @@ impl Partition {
 
     /// Returns which child the subtree `at` becomes in a new parent that branches on trit `branch`,
     /// or `None` if the subtree is empty.
-    fn turn_of(&self, at: Ref, branch: u8) -> Option<usize> {
+    fn child_index_of(&self, at: Ref, branch: u8) -> Option<usize> {
         match at.target() {
             Target::Nothing => None,
             Target::Leaf(leaf) => {
                 let key = &self.leaves.get(leaf).key;
-                Some(turn(key, leading_trits(key), branch))
+                Some(child_index(key, leading_trits(key), branch))
             }
             Target::Node(node) => {
                 let node = self.nodes.get(node);
                 if branch < LEADING_TRITS {
-                    Some(trit_of_head(node.head, branch))
+                    Some(trit_of_leading(node.leading, branch))
                 } else {
-                    // A node stores only its head, so read the trit from any key that is now below
+                    // A node stores only 40 trits, so read the trit from any key that is now below
                     // it.
                     Some(usize::from(self.path_below(node, Moments::NOW).trit(branch)))
                 }
@@ -283,7 +261,6 @@ impl Partition {
     }
 }
 
-/// Moves the changes that are `wanted` to the front, keeping their order, and returns their number.
 fn retain_changes(changes: &mut [Change], mut wanted: impl FnMut(&Change) -> bool) -> usize {
     let mut kept = 0;
     for index in 0..changes.len() {
@@ -295,43 +272,39 @@ fn retain_changes(changes: &mut [Change], mut wanted: impl FnMut(&Change) -> boo
     kept
 }
 
-/// Returns the number of leading trits that the keys of two different changes share.
 fn common_trits_of<B: Batch + ?Sized>(a: &Change, b: &Change, batch: &B) -> u8 {
-    if a.head != b.head {
-        return common_head(a.head, b.head);
+    if a.leading != b.leading {
+        return common_leading(a.leading, b.leading);
     }
-    KeyPath::new(batch.key(a.position)).common_trits(&KeyPath::new(batch.key(b.position)))
+    KeyPath::new(batch.key(a.index)).common_trits(&KeyPath::new(batch.key(b.index)))
 }
 
 /// Splits sorted `changes` among the three children of a node, and returns the offsets at which
-/// those for child 1 and for child 2 begin. `head` is the node's prefix, which all changes must
+/// those for child 1 and for child 2 begin. `leading` is the node's prefix, which all changes must
 /// share, and `branch` must be below 40.
 #[inline]
-fn split_changes(changes: &[Change], head: u64, branch: u8) -> [usize; 2] {
+fn split_changes(changes: &[Change], leading: u64, branch: u8) -> [usize; 2] {
     let third = span(branch + 1);
     if let [only] = changes {
-        let offset = only.head - head;
+        let offset = only.leading - leading;
         return [usize::from(offset < third), usize::from(offset < 2 * third)];
     }
-    let one = changes.partition_point(|change| change.head < head + third);
-    let two = one + changes[one..].partition_point(|change| change.head < head + 2 * third);
+    let one = changes.partition_point(|change| change.leading < leading + third);
+    let two = one + changes[one..].partition_point(|change| change.leading < leading + 2 * third);
     [one, two]
 }
 
-/// Splits sorted `changes` among three children like [`split_changes`], but also handles a `branch`
-/// of 40 or more, by computing the keys' full paths.
 fn split_changes_deep<B: Batch + ?Sized>(
     changes: &[Change],
-    head: u64,
+    leading: u64,
     branch: u8,
     batch: &B,
 ) -> [usize; 2] {
     if branch < LEADING_TRITS {
-        return split_changes(changes, head, branch);
+        return split_changes(changes, leading, branch);
     }
     let upto = |trit| {
-        changes
-            .partition_point(|change| KeyPath::new(batch.key(change.position)).trit(branch) < trit)
+        changes.partition_point(|change| KeyPath::new(batch.key(change.index)).trit(branch) < trit)
     };
     [upto(1), upto(2)]
 }

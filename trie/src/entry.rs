@@ -1,5 +1,4 @@
-//! The data that the trie stores under a key: a value, and an amount called its *sum*, such as an
-//! account's balance. Callers pass a `Leaf` to an update, and get an `Entry` from a read.
+//! The data that the trie stores under a key: a value, and a sum such as an account's balance.
 
 /// The value and sum that an update stores under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

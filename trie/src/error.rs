@@ -21,7 +21,7 @@ pub enum UpdateError {
         got: usize,
     },
     /// A key does not belong in this trie. All keys of the trie and the batch must share their
-    /// first `root_depth` trits (base-3 digits).
+    /// first `root_depth` trits.
     #[error("key {} shares {got} leading trits with the trie's keys, {want} are needed", hex(key))]
     ForeignKey {
         /// The key.

@@ -1,5 +1,4 @@
-//! A ternary, path-compressed Merkle *sum* trie over BLAKE3. The ledger keeps a shard's state in
-//! it.
+//! A ternary, path-compressed Merkle sum trie over BLAKE3. The ledger keeps a shard's state in it.
 //!
 //! A [`Trie`] maps 32-byte keys to a value (0 to [`VALUE_BYTES_MAX`] bytes) and a sum (u64). Its
 //! [`Root`] commits to all entries and to the total of their sums. The root depends only on the
@@ -12,15 +11,12 @@
 //!
 //! # In memory
 //!
-//! Keys are divided by their first trits (base-3 digits) into *partitions*, which can be updated on
-//! different threads. A node in memory is called a *cell*, and takes 128 bytes for an inner node or
+//! Keys are divided by their first trits into [partitions](partition::Partition), which can be
+//! updated on different threads. A node in memory, a [cell], takes 128 bytes for an inner node or
 //! 64 for a leaf. Each partition keeps its cells in its own arenas, and identifies them by 32-bit
 //! numbers.
 //!
-//! The trie is updated with a *batch* of changes at a time. A batch is sorted once, and then
-//! applied to each partition level by level. The pass downwards changes the structure, and
-//! prefetches the next level's cells. The pass upwards hashes many nodes at a time. See
-//! `update.rs`.
+//! The trie is [updated](update) with a batch of changes at a time.
 //!
 //! [`Trie::retain`] keeps the current state as a *version*. Later updates copy a cell's old content
 //! into a log before they change it, and [`Trie::prune`] frees that memory again. [`Trie::view`]

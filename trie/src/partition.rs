@@ -1,13 +1,9 @@
-//! Manages the memory and the old versions of one *partition*: the subtree of the trie that holds
-//! all keys with one prefix. Partitions share nothing, so the trie can update them in parallel.
-//!
-//! A *cell* is a leaf or an inner node in memory, identified by its number in an arena (`Slab`). A
-//! *long* value does not fit its leaf's cell, and is stored separately. Keys are read as trits
-//! (base-3 digits), and `slot` is a depth in trits.
+//! Manages the [cells](crate::cell) and the old versions of one [`Partition`]. Partitions share
+//! nothing, so the trie can update them in parallel.
 //!
 //! # Versions
 //!
-//! A *version* is an old state that can still be read, although updates change cells in place. Two
+//! A version is an old state that can still be read, although updates change cells in place. Two
 //! mechanisms keep it readable:
 //!
 //! - Before an update changes a cell that a version can see, it copies the old content into a log
@@ -20,15 +16,16 @@
 //!
 //! # Stamps and moments
 //!
-//! A version's *moment* is the position that the log had reached when the version was retained. A
-//! cell's *stamp* is the log position of its previous content. A new cell has no previous content,
-//! so its stamp equals the newest version's moment. `moment.is_before(stamp)` therefore tells
-//! whether a cell was changed or created after a version was retained.
+//! A version's [`Moment`](crate::past::Moment) is the position that the log had reached when the
+//! version was retained. A cell's [`Stamp`](crate::cell::Stamp) is the log position of its previous
+//! content. A new cell has no previous content, so its stamp equals the newest version's moment.
+//! `moment.is_before(stamp)` therefore tells whether a cell was changed or created after a version
+//! was retained.
 
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, counters count cells in \
+    reason = "arithmetic kernel: child_indices are 0 to 2, depths at most 162, counters count cells in \
               memory"
 )]
 
@@ -42,21 +39,19 @@ use crate::values::{ValueRef, Values};
 use smt_trie_proof::{Content, EMPTY_HASH, Hash, Key, KeyPath, LEADING_TRITS, block_hash};
 use std::collections::VecDeque;
 
-/// The subtree of all keys that share their first `slot` trits.
+/// A *partition*: the subtree of all keys that share their first `depth` trits.
 #[derive(Clone, Debug)]
 pub(crate) struct Partition {
     /// The depth of the partition's root, in trits.
-    pub(crate) slot: u8,
+    pub(crate) depth: u8,
     pub(crate) nodes: Slab<NodeCell>,
     pub(crate) leaves: Slab<LeafCell>,
-    /// The storage for long values.
     pub(crate) long: Values,
     pub(crate) root: PartitionRoot,
     /// The retained versions, oldest first.
     versions: VecDeque<Version>,
-    /// The log of the inner nodes' old contents.
+    /// The logs of the cells' old contents.
     past_nodes: Past,
-    /// The log of the leaves' old contents.
     past_leaves: Past,
     /// The moments of the newest version, in the log of nodes and in the log of leaves. That
     /// version may still see any cell that has not changed since.
@@ -69,13 +64,10 @@ pub(crate) struct Partition {
 /// moves up in the trie. A node's hash depends on its depth, so the cell must then be hashed again.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PartitionRoot {
-    /// The reference to the topmost cell.
     pub(crate) at: Ref,
     /// The hash of the topmost node at the partition's own depth.
     pub(crate) hash: Hash,
-    /// The total of the amounts in all leaves.
     pub(crate) sum: u64,
-    /// Number of keys.
     pub(crate) len: u64,
     pub(crate) apex: Apex,
 }
@@ -95,16 +87,13 @@ impl PartitionRoot {
     pub(crate) const EMPTY: Self =
         Self { at: Ref::NOTHING, hash: EMPTY_HASH, sum: 0, len: 0, apex: Apex::Empty };
 
-    /// Computes the hash that the partition's topmost node has at depth `slot`.
-    pub(crate) fn hash_at(&self, slot: u8) -> Hash {
+    pub(crate) fn hash_at(&self, depth: u8) -> Hash {
         match &self.apex {
             Apex::Empty => EMPTY_HASH,
-            Apex::Leaf(leaf, content) => block_hash(&leaf.block(slot, content)),
+            Apex::Leaf(leaf, content) => block_hash(&leaf.block(depth, content)),
             Apex::Node(cell, path) => {
                 let path = || path.expect("a deep apex comes with its path");
-                // `Levels` is the cell in the form in which it is hashed. A very long prefix takes
-                // two nodes, and `top` is the upper one.
-                let levels = Levels::new(cell, slot, path);
+                let levels = Levels::new(cell, depth, path);
                 crate::levels::hash(levels.top())
             }
         }
@@ -112,11 +101,11 @@ impl PartitionRoot {
 
     /// Returns the first 40 trits of the topmost leaf's key, or of the topmost node's prefix, as
     /// one number. Returns 0 if the partition is empty.
-    pub(crate) fn head(&self) -> u64 {
+    pub(crate) fn leading(&self) -> u64 {
         match &self.apex {
             Apex::Empty => 0,
             Apex::Leaf(leaf, _) => smt_trie_proof::leading_trits(&leaf.key),
-            Apex::Node(cell, _) => cell.head,
+            Apex::Node(cell, _) => cell.leading,
         }
     }
 }
@@ -148,10 +137,9 @@ struct Version {
 }
 
 impl Partition {
-    /// Creates an empty partition whose root is at depth `slot`.
-    pub(crate) fn new(slot: u8, huge_pages: bool) -> Self {
+    pub(crate) fn new(depth: u8, huge_pages: bool) -> Self {
         Self {
-            slot,
+            depth,
             nodes: Slab::new(huge_pages),
             leaves: Slab::new(huge_pages),
             long: Values::new(huge_pages),
@@ -166,7 +154,6 @@ impl Partition {
     /// Retains the current content as the version `epoch`, which must be newer than all others.
     pub(crate) fn retain(&mut self, epoch: u64) {
         self.rebase();
-        // `begin` marks the start of a version in a log, and returns its moment.
         self.newest = Moments { nodes: self.past_nodes.begin(), leaves: self.past_leaves.begin() };
         self.versions.push_back(Version {
             epoch,
@@ -194,8 +181,6 @@ impl Partition {
         }
     }
 
-    /// Drops all versions whose epoch is below `before`. The cost is proportional to the cells that
-    /// only those versions reach.
     pub(crate) fn prune(&mut self, before: u64) {
         while let Some(version) = self.versions.pop_front_if(|version| version.epoch < before) {
             for node in version.removed_nodes {
@@ -218,7 +203,6 @@ impl Partition {
         }
     }
 
-    /// Asks the processor to fetch a cell that is needed soon.
     #[inline]
     pub(crate) fn prefetch(&self, at: Ref) {
         match at.target() {
@@ -228,8 +212,6 @@ impl Partition {
         }
     }
 
-    /// Returns the number of bytes that the partition has allocated, including those for old
-    /// versions.
     pub(crate) fn resident_bytes(&self) -> usize {
         let list_bytes = |version: &Version| {
             let Version { removed_nodes, removed_leaves, removed_long, .. } = version;
@@ -243,12 +225,10 @@ impl Partition {
             + size_of::<Self>()
     }
 
-    /// Counts the leaves in memory, including those that only retained versions see.
     pub(crate) fn leaf_count(&self) -> usize {
         self.leaves.used() + self.versions.iter().map(|version| version.past_leaves).sum::<usize>()
     }
 
-    /// Counts the inner nodes in memory, including those that only retained versions see.
     pub(crate) fn node_count(&self) -> usize {
         self.nodes.used() + self.versions.iter().map(|version| version.past_nodes).sum::<usize>()
     }
@@ -269,8 +249,6 @@ impl Partition {
         }
         let newest =
             self.versions.back_mut().expect("without versions every stamp is after the newest");
-        // The log's records live in the same arena. `push` reserves the cell `index` for the copy,
-        // and returns the stamp that points to it.
         let Some((stamp, index)) = self.past_nodes.push(&mut self.nodes) else {
             newest.removed_nodes.push(number);
             return self.new_node(node);
@@ -281,7 +259,6 @@ impl Partition {
         number
     }
 
-    /// Stores a new inner node, stamped so that no version sees it, and returns its number.
     pub(crate) fn new_node(&mut self, cell: NodeCell) -> u32 {
         self.nodes.alloc(NodeCell { stamp: self.newest.nodes.stamp(), ..cell })
     }
@@ -332,7 +309,6 @@ impl Partition {
         }
     }
 
-    /// Stores a new leaf, stamped so that no version sees it, and returns its number.
     pub(crate) fn new_leaf(&mut self, key: &Key, value: &[u8], sum: u64) -> u32 {
         let cell = LeafCell::new(*key, value, sum, self.newest.leaves.stamp(), &mut self.long);
         self.leaves.alloc(cell)
@@ -351,8 +327,6 @@ impl Partition {
         let LeafCell { key, sum: before, mut stamp, .. } = old;
         let changed = self.newest.leaves.is_before(stamp);
         if !changed {
-            // `push` reserves the cell `index` for the copy, and `kept` is the stamp that points to
-            // it.
             let Some((kept, index)) = self.past_leaves.push(&mut self.leaves) else {
                 self.drop_leaf(number);
                 return (self.new_leaf(&key, value, sum), before);
@@ -370,13 +344,13 @@ impl Partition {
     }
 }
 
-/// Returns the index of the child (the *turn*, 0 to 2) that `key` belongs to in a node that
-/// branches on trit `branch`. `head` is the key's first 40 trits, which usually saves converting
-/// the whole key to trits.
+/// Returns the index of the child (0 to 2) that `key` belongs to in a node that branches on trit
+/// `branch`. `leading` is the key's first 40 trits, which usually saves converting the whole key to
+/// trits.
 #[inline]
-pub(crate) fn turn(key: &Key, head: u64, branch: u8) -> usize {
+pub(crate) fn child_index(key: &Key, leading: u64, branch: u8) -> usize {
     if branch < LEADING_TRITS {
-        crate::cell::trit_of_head(head, branch)
+        crate::cell::trit_of_leading(leading, branch)
     } else {
         usize::from(KeyPath::new(key).trit(branch))
     }

@@ -1,14 +1,13 @@
 //! An undo log that keeps older versions of the trie readable while the trie is updated in place.
 //!
-//! A *cell* is a trie node in memory, identified by its number in an arena (`Slab`). The trie's
-//! user can *retain* the current state as a version, and later *prune* that version. A version is
-//! identified by its [`Moment`], the position that the log had reached when it was retained.
+//! A retained version is identified by its [`Moment`], the position that the log had reached at
+//! that time.
 //!
-//! Before a cell first changes after a version was retained, its content is appended to the log as
-//! a *record*. The cell's *stamp* is then set to that record's position. The record keeps the
-//! cell's previous stamp, so the stamps link the cell's contents from newest to oldest.
+//! Before a [cell](crate::cell) first changes after a version was retained, its content is appended
+//! to the log as a record. The cell's [`Stamp`] is then set to that record's position. The record
+//! keeps the cell's previous stamp, so the stamps chain the cell's contents from newest to oldest.
 //!
-//! A reader of a version follows these links until it finds a stamp below the version's moment. For
+//! A reader of a version follows this chain until it finds a stamp below the version's moment. For
 //! example, a cell has stamp 3, and a version is retained at moment 7. An update copies the cell to
 //! position 8, and sets its stamp to 8. The reader sees that 8 is not below 7, so it reads record
 //! 8, which has the old content with stamp 3.
@@ -33,7 +32,7 @@ use std::collections::VecDeque;
 /// moment, so this reserve lets versions be retained even when the log is full.
 const RESERVED: u32 = 1 << 20;
 /// How many positions must have been pruned before they are reused. Stamps have only 24 bits, so
-/// positions would otherwise run out. Reusing them means *rebasing*: shifting all positions down.
+/// positions would otherwise run out. Reusing them means rebasing: shifting all positions down.
 /// That takes a pass over all cells, so it should be rare.
 const REBASE_FROM: u32 = 1 << 22;
 
@@ -59,7 +58,6 @@ impl Moment {
         Stamp::new(self.0)
     }
 
-    /// Adjusts this moment after all positions in the log were reduced by `by`.
     pub(crate) fn rebase(&mut self, by: u32) {
         self.0 = self.0.saturating_sub(by);
     }
@@ -85,9 +83,8 @@ impl Moments {
     pub(crate) const START: Self = Self { nodes: Moment::START, leaves: Moment::START };
 }
 
-/// The log for the inner nodes, or for the leaves, of one partition (subtree) of the trie. The
-/// records are stored in the same arena as the live cells, and are allocated in *runs* of
-/// `RUN_CELLS` consecutive cells.
+/// The log for the inner nodes, or for the leaves, of one partition. The records are stored in the
+/// same arena as the live cells, and are allocated in runs of `RUN_CELLS` consecutive cells.
 #[derive(Clone, Debug)]
 pub(crate) struct Past {
     /// The number of the first cell of each run, in the order of the runs' positions.
@@ -134,8 +131,6 @@ impl Past {
         Moment(self.next - 1)
     }
 
-    /// Advances the log by one position, allocating runs as needed. Returns the number of the cell
-    /// for the record at that position.
     #[inline]
     fn append<T: Pod>(&mut self, cells: &mut Slab<T>) -> u32 {
         let index = self.next - self.base;
@@ -180,7 +175,6 @@ impl Past {
         self.next -= by;
     }
 
-    /// Advances the positions as if `records` records had been appended and pruned.
     #[cfg(test)]
     pub(crate) fn skip(&mut self, records: u32) {
         assert!(self.runs.is_empty(), "records would be in the way");
@@ -188,7 +182,6 @@ impl Past {
         self.next += records;
     }
 
-    /// Limits the log to `records` more records, so that tests can fill it.
     #[cfg(test)]
     pub(crate) fn limit(&mut self, records: u32) {
         self.end = self.next + records;

@@ -2,7 +2,6 @@
 //! memory, so updates and proofs prefetch the nodes that they will visit next. On processors other
 //! than x86-64, these functions do nothing.
 
-/// The size of a cache line, in bytes.
 const LINE: usize = 64;
 
 /// Prefetches the cache line at `offset` bytes into `cell`. This never faults and affects only

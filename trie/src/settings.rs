@@ -1,9 +1,4 @@
-//! The settings with which a trie is created. Only the root depth affects the hashes. The other
-//! settings affect speed and memory use.
-//!
-//! The trie reads keys as trits (base-3 digits). It is divided into *partitions*: subtrees that
-//! hold the keys with one prefix each, and that can be updated in parallel. A key's partition is
-//! computed from its first 40 trits, which fit a u64.
+//! The settings with which a trie is created. Only the root depth affects the hashes.
 
 use smt_trie_proof::{LEADING_TRITS, ROOT_DEPTH_MAX};
 
@@ -75,7 +70,7 @@ impl Settings {
     }
 
     /// Returns the depth of the partitions' roots, in trits.
-    pub(crate) fn partition_slot(&self) -> u8 {
+    pub(crate) fn partition_depth(&self) -> u8 {
         self.root_depth.saturating_add(self.partition_trits)
     }
 }

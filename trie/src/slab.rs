@@ -1,7 +1,7 @@
 //! The arena in which the trie stores its nodes, to avoid one allocation per node.
 //!
-//! The arena holds *cells* of equal size, which are identified by numbers. It grows in *chunks* of
-//! [`CHUNK_BYTES`].
+//! The arena holds [cells](crate::cell) of equal size, which are identified by numbers. It grows in
+//! chunks of [`CHUNK_BYTES`].
 //!
 //! With random keys, every step down the trie is a cache miss, and with 4 KiB pages it is also a
 //! TLB miss. To avoid the TLB misses, a chunk is moved to a huge page if the settings allow it.
@@ -23,10 +23,9 @@ const CHUNK_BYTES: usize = 2 << 20;
 /// The first chunk grows by doubling, like any vector, until it has this many cells. Then it
 /// reserves its full size.
 const EARLY_CELLS: usize = 1 << 10;
-/// The number of consecutive cells in a *run*. The log that keeps old cell contents for retained
+/// The number of consecutive cells in a run. The log that keeps old cell contents for retained
 /// versions (`past.rs`) allocates its memory in runs.
 pub(crate) const RUN_CELLS: usize = 64;
-/// How many allocations ahead a free cell is prefetched.
 const FETCH_AHEAD: usize = 12;
 /// The maximum number of cells in a slab. A reference to a cell has 32 bits, and needs one of them
 /// to tell leaves from inner nodes.
@@ -37,13 +36,9 @@ const CELLS_MAX: usize = 1 << 31;
 #[derive(Debug)]
 pub(crate) struct Slab<T> {
     chunks: Vec<Chunk<T>>,
-    /// The number of cells ever allocated, including the unused cell 0.
     len: u32,
-    /// The numbers of freed cells.
     free: Vec<u32>,
-    /// The number of runs in use.
     runs: usize,
-    /// The number of the first cell of each freed run.
     free_runs: Vec<u32>,
     huge_pages: bool,
 }
@@ -63,13 +58,10 @@ enum Chunk<T> {
 struct Mapped {
     /// A mapping of twice the chunk's size, so that it always contains an aligned chunk.
     map: MmapMut,
-    /// The offset of the aligned chunk in `map`.
     start: usize,
 }
 
 impl Mapped {
-    /// Maps a chunk. `is_huge` tells the kernel whether to use a huge page for it. Returns `None`
-    /// if the system refuses the mapping, in which case the caller uses ordinary memory.
     #[cfg_attr(
         not(target_os = "linux"),
         expect(unused_variables, reason = "only Linux takes the hint")
@@ -90,8 +82,7 @@ impl Mapped {
 }
 
 impl<T: Pod> Chunk<T> {
-    /// Returns the chunk's cells. For a mapped chunk, this includes cells that are not allocated
-    /// yet.
+    /// A mapped chunk includes cells that are not allocated yet.
     #[inline]
     fn cells(&self) -> &[T] {
         match self {
@@ -102,7 +93,6 @@ impl<T: Pod> Chunk<T> {
         }
     }
 
-    /// Returns the same cells as `cells`, for writing.
     #[inline]
     fn cells_mut(&mut self) -> &mut [T] {
         match self {
@@ -142,7 +132,6 @@ impl<T: Pod> Slab<T> {
         &mut self.chunks[number / Self::CHUNK_CELLS].cells_mut()[number % Self::CHUNK_CELLS]
     }
 
-    /// Stores `cell`, reusing a freed cell if there is one, and returns its number.
     pub(crate) fn alloc(&mut self, cell: T) -> u32 {
         match self.free.pop() {
             Some(number) => {
@@ -202,10 +191,6 @@ impl<T: Pod> Slab<T> {
         number
     }
 
-    /// Allocates a full-size chunk: as a mapping if huge pages are enabled and the system allows
-    /// it, and otherwise on the heap.
-    ///
-    /// `is_huge` tells whether a mapping should use a huge page right away.
     fn whole_chunk(&self, is_huge: bool) -> Chunk<T> {
         match self.huge_pages.then(|| Mapped::new(is_huge)).flatten() {
             Some(mapped) => Chunk::Mapped(mapped),
@@ -218,8 +203,7 @@ impl<T: Pod> Slab<T> {
         self.free.push(number);
     }
 
-    /// Allocates a run of [`RUN_CELLS`] consecutive cells, and returns the number of the first. The
-    /// cells are accessed with [`Self::get_mut`] and [`Self::get`].
+    /// Allocates a run of [`RUN_CELLS`] consecutive cells, and returns the number of the first.
     pub(crate) fn alloc_run(&mut self) -> u32 {
         self.runs += 1;
         if let Some(run) = self.free_runs.pop() {
@@ -239,18 +223,15 @@ impl<T: Pod> Slab<T> {
         run
     }
 
-    /// Frees the run that begins with the cell `run`.
     pub(crate) fn free_run(&mut self, run: u32) {
         self.runs -= 1;
         self.free_runs.push(run);
     }
 
-    /// Calls `change` on every cell that was ever allocated, including freed cells.
     pub(crate) fn for_each_mut(&mut self, change: impl FnMut(&mut T)) {
         self.chunks.iter_mut().flat_map(Chunk::cells_mut).take(self.len as usize).for_each(change);
     }
 
-    /// Asks the processor to fetch a cell that is needed soon.
     #[inline]
     pub(crate) fn prefetch(&self, number: u32) {
         crate::prefetch::prefetch(self.get(number));
@@ -261,7 +242,6 @@ impl<T: Pod> Slab<T> {
         self.len as usize - 1 - self.free.len() - (self.runs + self.free_runs.len()) * RUN_CELLS
     }
 
-    /// Returns the number of bytes that the arena has allocated, whether in use or not.
     pub(crate) fn bytes(&self) -> usize {
         let chunk = |chunk: &Chunk<T>| match chunk {
             Chunk::Heap(cells) => cells.capacity() * size_of::<T>(),

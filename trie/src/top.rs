@@ -1,11 +1,10 @@
 //! Builds the top levels of the trie and computes its root, after every batch of updates.
 //!
-//! The trie divides its keys by their first few trits (base-3 digits) into *partitions*, which are
-//! subtrees that are updated independently. The few nodes in this file join their roots.
+//! Its few nodes join the roots of the [partitions](crate::partition::Partition).
 //!
-//! A *slot* is a position in the trie, and a node's hash includes the depth of its slot. If a
-//! partition's neighbours are empty, path compression moves the partition's topmost node up to a
-//! higher slot. That node must then be hashed again for its actual depth.
+//! A node's hash includes its depth. If a partition's neighbours are empty, path compression moves
+//! the partition's topmost node up to a higher position. That node must then be hashed again for
+//! its actual depth.
 
 #![allow(
     clippy::indexing_slicing,
@@ -27,45 +26,40 @@ pub(crate) struct Top {
     /// child that is a partition is stored as a [`Ref`] to a leaf, whose number is the partition's
     /// index. Index 0 of this vector is unused.
     pub(crate) nodes: Vec<NodeCell>,
-    /// The root of each partition, in key order.
     pub(crate) parts: Vec<PartitionRoot>,
-    /// The node or partition in the root slot.
+    /// The node or partition in the root position.
     pub(crate) at: Ref,
     pub(crate) root: Root,
-    /// Number of keys.
     pub(crate) len: u64,
 }
 
 impl Top {
-    /// Builds the levels above `parts`, the roots of the `3^trits` partitions in key order. The
-    /// trie's root is at depth `root_depth`.
     pub(crate) fn new(parts: Vec<PartitionRoot>, root_depth: u8, trits: u8) -> Self {
         let len = parts.iter().map(|part| part.len).sum();
         let nodes = Vec::new();
         let mut top = Self { nodes, parts, at: Ref::NOTHING, root: Root::EMPTY, len };
-        // Fill the unused index 0.
         top.nodes.push(NodeCell::new(0, 0, 0));
         let (at, hash, sum) = top.build_subtree(0..top.parts.len(), root_depth, root_depth, trits);
         (top.at, top.root) = (at, Root { hash, sum });
         top
     }
 
-    /// Builds the subtree over the partitions in `range`, for a slot at depth `slot`. Returns a
-    /// reference to the subtree's topmost node, with that node's hash and sum. `root_depth` and
-    /// `trits` are as in `new`.
+    /// Builds the subtree over the partitions in `range`, for a position at `depth`. Returns a
+    /// reference to the subtree's topmost node, with that node's hash and sum.
     fn build_subtree(
         &mut self,
         range: Range<usize>,
-        slot: u8,
+        depth: u8,
         root_depth: u8,
         trits: u8,
     ) -> (Ref, Hash, u64) {
         let mut filled = range.filter(|&part| self.parts[part].len > 0);
         let Some(first) = filled.next() else { return (Ref::NOTHING, EMPTY_HASH, 0) };
         let Some(last) = filled.next_back() else {
-            // A single non-empty partition needs no node above it, so it takes this slot itself.
+            // A single non-empty partition needs no node above it, so it takes this position
+            // itself.
             let part = &self.parts[first];
-            let hash = if slot == root_depth + trits { part.hash } else { part.hash_at(slot) };
+            let hash = if depth == root_depth + trits { part.hash } else { part.hash_at(depth) };
             return (Ref::leaf(first as u32), hash, part.sum);
         };
         // A partition's index, written with `trits` trits, is its path below the root. The node
@@ -75,22 +69,18 @@ impl Top {
             (1..=trits).find(|&level| first / width(level) != last / width(level)).unwrap_or(trits);
         let branch = root_depth + level - 1;
         let (start, width) = (first / width(level - 1) * width(level - 1), width(level));
-        // The node takes its key prefix from the first partition (`head`), and starts with the sum
-        // 0.
-        let mut cell = NodeCell::new(branch, self.parts[first].head(), 0);
-        for turn in 0..3 {
-            let from = start + turn * width;
+        let mut cell = NodeCell::new(branch, self.parts[first].leading(), 0);
+        for child_index in 0..3 {
+            let from = start + child_index * width;
             let (at, hash, sum) =
                 self.build_subtree(from..from + width, branch + 1, root_depth, trits);
-            cell.children[turn] = at;
-            cell.hashes[turn] = hash;
+            cell.children[child_index] = at;
+            cell.hashes[child_index] = hash;
             // This never wraps for a state that an update has checked. It may wrap for a state read
             // from files, whose root then does not match.
             cell.sum = cell.sum.wrapping_add(sum);
         }
-        // Convert the node to the form that is hashed. The closure would be called only for a key
-        // prefix that is too long to be stored in the node.
-        let levels = Levels::new(&cell, slot, || {
+        let levels = Levels::new(&cell, depth, || {
             unreachable!("prefixes above partitions have at most 40 trits")
         });
         let hash = crate::levels::hash(levels.top());

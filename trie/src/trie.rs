@@ -1,12 +1,4 @@
 //! The public interface of the Merkle sum trie: batch updates, reads and old versions.
-//!
-//! The trie maps each key to a value and a *sum*, such as an account's balance. Its root commits to
-//! all entries and to the total of their sums. A state can be *retained*, so that it stays readable
-//! after later updates.
-//!
-//! A key's *path* is the key written in trits (base-3 digits), and its *head* is the first 40 of
-//! these trits as one number. The keys are divided by their first few trits into *partitions*,
-//! which are subtrees that are updated independently. `Top` holds the few nodes above them.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -15,7 +7,7 @@
               in u128"
 )]
 
-use crate::cell::{POWERS, common_head, span};
+use crate::cell::{POWERS, common_leading, span};
 use crate::entry::{Entry, Leaf};
 use crate::error::UpdateError;
 use crate::partition::{Apex, Partition, PartitionRoot};
@@ -56,9 +48,7 @@ pub struct Trie {
     top: Top,
     /// The epoch and the top nodes of each retained version, oldest first.
     versions: VecDeque<(u64, Top)>,
-    /// Reusable buffers, one for each job that can run in parallel.
     scratch: Vec<Scratch>,
-    /// A reusable buffer in which a batch is sorted.
     changes: Vec<Change>,
 }
 
@@ -74,7 +64,6 @@ impl std::fmt::Debug for Trie {
 }
 
 impl Default for Trie {
-    /// Creates an empty trie with root depth 0.
     fn default() -> Self {
         Self::new(0)
     }
@@ -101,9 +90,8 @@ impl Trie {
         let settings = settings.checked();
         let count =
             POWERS.get(usize::from(settings.partition_trits)).map_or(1, |&count| count as usize);
-        // This is the depth of the partitions' roots, in trits.
-        let slot = settings.partition_slot();
-        let partition = || Partition::new(slot, settings.huge_pages);
+        let depth = settings.partition_depth();
+        let partition = || Partition::new(depth, settings.huge_pages);
         Self {
             settings,
             partitions: std::iter::repeat_with(partition).take(count).collect(),
@@ -215,8 +203,6 @@ impl Trie {
         checked.map(|()| self.top.root)
     }
 
-    /// Fills `changes` with the batch in key order. Fails if a value is too long or a key occurs
-    /// twice.
     fn sort<V: AsRef<[u8]> + Sync>(
         &self,
         batch: &[(Key, Option<Leaf<V>>)],
@@ -224,12 +210,12 @@ impl Trie {
     ) -> Result<(), UpdateError> {
         changes.clear();
         changes.reserve(batch.len());
-        for (position, (key, leaf)) in (0u32..).zip(batch) {
+        for (index, (key, leaf)) in (0u32..).zip(batch) {
             let got = leaf.as_ref().map_or(0, |leaf| leaf.value.as_ref().len());
             if got > VALUE_BYTES_MAX {
                 return Err(UpdateError::ValueTooLong { key: *key, got });
             }
-            changes.push(Change { head: leading_trits(key), position });
+            changes.push(Change { leading: leading_trits(key), index });
         }
         let order = |a: &Change, b: &Change| update::order(a, b, batch);
         if self.is_parallel(changes.len(), PARALLEL_SORT_FROM) {
@@ -238,22 +224,18 @@ impl Trie {
             changes.sort_unstable_by(order);
         }
         let twice = changes.windows(2).find_map(|pair| match pair {
-            [a, b] if a.head == b.head && batch.key(a.position) == batch.key(b.position) => {
-                Some(*batch.key(a.position))
+            [a, b] if a.leading == b.leading && batch.key(a.index) == batch.key(b.index) => {
+                Some(*batch.key(a.index))
             }
             _ => None,
         });
         twice.map_or(Ok(()), |key| Err(UpdateError::DuplicateKey { key }))
     }
 
-    /// Returns whether to use several threads for `len` changes. `from` is the minimum number of
-    /// changes for which that pays off.
     fn is_parallel(&self, len: usize, from: usize) -> bool {
         self.settings.parallel == Parallel::Auto && len >= from && rayon::current_num_threads() > 1
     }
 
-    /// Checks that all keys of the batch share the trie's prefix, and that the new total fits a
-    /// u64. `changes` is the batch in key order.
     fn check<V: AsRef<[u8]> + Sync>(
         &self,
         batch: &[(Key, Option<Leaf<V>>)],
@@ -266,16 +248,15 @@ impl Trie {
         let prefix = self.top.parts.iter().find(|root| root.len > 0);
         // The batch is sorted, so if its first and last keys have the prefix, all keys do.
         for change in [first, last] {
-            let key = batch.key(change.position);
-            // Count the leading trits that the key shares with that node. An inner node comes with
-            // a whole path only if its prefix is longer than a head.
+            let key = batch.key(change.index);
+            // An inner node comes with a whole path only if its prefix is longer than 40 trits.
             let got = match prefix.map(|root| &root.apex) {
                 Some(Apex::Leaf(leaf, _)) => {
                     KeyPath::new(&leaf.key).common_trits(&KeyPath::new(key))
                 }
                 Some(Apex::Node(_, Some(path))) => path.common_trits(&KeyPath::new(key)),
-                Some(Apex::Node(cell, None)) => common_head(cell.head, change.head),
-                _ => KeyPath::new(batch.key(first.position)).common_trits(&KeyPath::new(key)),
+                Some(Apex::Node(cell, None)) => common_leading(cell.leading, change.leading),
+                _ => KeyPath::new(batch.key(first.index)).common_trits(&KeyPath::new(key)),
             };
             if got < want {
                 return Err(UpdateError::ForeignKey { key: *key, got, want });
@@ -306,16 +287,14 @@ impl Trie {
         }
     }
 
-    /// Splits the sorted and validated `changes` by partition, applies them to each partition, and
-    /// rebuilds the levels above the partitions.
     fn apply<B: Batch + ?Sized>(&mut self, batch: &B, changes: &mut [Change]) {
         let parallel = self.is_parallel(changes.len(), PARALLEL_FROM);
         let mut rest = changes;
         let mut work = Vec::with_capacity(self.partitions.len());
         let bounds: Vec<Range<u64>> =
-            self.bounds(rest.first().map_or(0, |change| change.head)).collect();
+            self.bounds(rest.first().map_or(0, |change| change.leading)).collect();
         for (partition, bounds) in self.partitions.iter_mut().zip(bounds) {
-            let here = rest.partition_point(|change| change.head < bounds.end);
+            let here = rest.partition_point(|change| change.leading < bounds.end);
             let (part, later) = rest.split_at_mut(here);
             rest = later;
             if !part.is_empty() {
@@ -341,16 +320,15 @@ impl Trie {
         self.rebuild_top();
     }
 
-    /// Returns the range of heads that each partition covers. `head` is the head of any key in the
-    /// trie, and supplies the prefix that all keys share.
-    fn bounds(&self, head: u64) -> impl Iterator<Item = Range<u64>> + use<> {
+    /// Returns the range of leading trits that each partition covers. `leading` belongs to any key
+    /// in the trie, and supplies the prefix that all keys share.
+    fn bounds(&self, leading: u64) -> impl Iterator<Item = Range<u64>> + use<> {
         let Settings { root_depth, partition_trits, .. } = self.settings;
         let count = self.partitions.len() as u64;
-        // A trie whose root is deeper than 40 trits has a single partition, which covers all heads.
+        // A trie whose root is deeper than 40 trits has a single partition, which covers all keys.
         let deep = root_depth.saturating_add(partition_trits) > LEADING_TRITS;
-        // `span(depth)` is the number of heads that share one prefix of `depth` trits.
         let width = if deep { u64::MAX } else { span(root_depth + partition_trits) };
-        let start = if deep { 0 } else { head / width / count * count };
+        let start = if deep { 0 } else { leading / width / count * count };
         (start..start + count).map(move |part| part * width..(part + 1).saturating_mul(width))
     }
 
@@ -403,7 +381,6 @@ impl Trie {
     }
 }
 
-/// Applies each list of changes in `work` to the partition that it is paired with.
 fn apply_to_partitions<B: Batch + ?Sized>(
     work: &mut [(&mut Partition, &mut [Change])],
     batch: &B,

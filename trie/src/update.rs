@@ -1,18 +1,17 @@
-//! Applies a batch of changes to one *partition* of the trie, which is the subtree of all keys with
-//! a given prefix. `Trie::update` calls this for each partition that the batch touches.
+//! Applies a batch of changes to one [`Partition`] of the trie.
 //!
 //! Updating one key at a time would wait for a cache miss at every node. So all changes move
 //! through the trie together, level by level, and the nodes of the next level are prefetched.
 //!
-//! A *slot* is a position in the trie, and an *item* is a slot together with the changes that fall
-//! below it. Level 0 has one item, the partition's root with all changes. There are two phases:
+//! An [`Item`] is a position of the trie together with the changes that fall below it. Level 0 has
+//! one item, the partition's root with all changes. There are two phases:
 //!
-//! 1. The *descent* changes the structure. Each item distributes its changes among new items for
-//!    its children. Leaves are inserted and removed, and a new node is inserted where keys diverge.
-//!    If an old version of the trie still needs a node, the node's content is first saved in a log.
-//! 2. The *ascent* runs from the deepest level up, adjusts the sums, and hashes many nodes at a
-//!    time. A node without children is removed, and a node with one child is replaced by that
-//!    child. Prefetching the next partition's nodes during this phase was slower in measurements.
+//! 1. The descent changes the structure. Each item distributes its changes among new items for its
+//!    children. Leaves are inserted and removed, and a new node is inserted where keys diverge. If
+//!    an old version of the trie still needs a node, the node's content is first saved in a log.
+//! 2. The ascent runs from the deepest level up, adjusts the sums, and hashes many nodes at a time.
+//!    A node without children is removed, and a node with one child is replaced by that child.
+//!    Prefetching the next partition's nodes during this phase was slower in measurements.
 //!
 //! Each node above a change is touched once in each direction. Nothing here can fail, because the
 //! batch has been validated before.
@@ -21,7 +20,7 @@
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
     clippy::cast_possible_truncation,
-    reason = "arithmetic kernel: turns are 0 to 2, depths at most 162, and a batch has fewer than \
+    reason = "arithmetic kernel: child_indices are 0 to 2, depths at most 162, and a batch has fewer than \
               2^32 items"
 )]
 
@@ -41,58 +40,56 @@ const DESCEND_ITEMS: usize = 8;
 /// lanes four times, and the inputs still fit the first-level cache.
 const ASCEND_ITEMS: usize = 64;
 
-/// Access to the changes of a batch by their position in it.
+/// Access to the changes of a batch by their index in it.
 pub(crate) trait Batch: Sync {
-    /// Returns the key of the change at `position`.
-    fn key(&self, position: u32) -> &Key;
+    fn key(&self, index: u32) -> &Key;
     /// Returns the value and sum to store, or `None` if the change removes its key.
-    fn leaf(&self, position: u32) -> Option<(&[u8], u64)>;
-    /// Asks the processor to fetch a change that is needed soon.
-    fn prefetch(&self, position: u32);
+    fn leaf(&self, index: u32) -> Option<(&[u8], u64)>;
+    fn prefetch(&self, index: u32);
 }
 
 impl<V: AsRef<[u8]> + Sync> Batch for [(Key, Option<Leaf<V>>)] {
     #[inline]
-    fn key(&self, position: u32) -> &Key {
-        &self[position as usize].0
+    fn key(&self, index: u32) -> &Key {
+        &self[index as usize].0
     }
 
     #[inline]
-    fn leaf(&self, position: u32) -> Option<(&[u8], u64)> {
-        self[position as usize].1.as_ref().map(|leaf| (leaf.value.as_ref(), leaf.sum))
+    fn leaf(&self, index: u32) -> Option<(&[u8], u64)> {
+        self[index as usize].1.as_ref().map(|leaf| (leaf.value.as_ref(), leaf.sum))
     }
 
     #[inline]
-    fn prefetch(&self, position: u32) {
-        crate::prefetch::prefetch(&self[position as usize]);
+    fn prefetch(&self, index: u32) {
+        crate::prefetch::prefetch(&self[index as usize]);
     }
 }
 
 /// A compact, sortable reference to one change of a batch.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Change {
-    /// The first 40 trits (base-3 digits) of the key, as one number.
-    pub(crate) head: u64,
-    /// Position in the batch.
-    pub(crate) position: u32,
+    /// The first 40 trits of the key, as one number.
+    pub(crate) leading: u64,
+    /// The change's index in the batch.
+    pub(crate) index: u32,
 }
 
-/// A slot that the batch reaches, with its state during the descent and the ascent.
+/// A position that the batch reaches, with its state during the descent and the ascent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Item {
-    /// The slot's content: the old one on the way down, and the new one on the way up.
+    /// The position's content: the old one on the way down, and the new one on the way up.
     pub(crate) at: Ref,
     /// The index of the parent's item in the level above.
     pub(crate) parent: u32,
-    /// Which child of its parent this slot is: 0, 1 or 2.
-    pub(crate) turn: u8,
-    /// Depth of the slot.
-    pub(crate) slot: u8,
-    /// The changes that fall below this slot are `from..to` of the sorted changes.
+    /// Which child of its parent this position is: 0, 1 or 2.
+    pub(crate) child_index: u8,
+    /// Depth of the position.
+    pub(crate) depth: u8,
+    /// The changes that fall below this position are `from..to` of the sorted changes.
     pub(crate) from: u32,
     pub(crate) to: u32,
-    /// The change of the slot's sum, modulo 2^64. Adding it with wrapping is exact, because the old
-    /// and the new sum both fit a u64.
+    /// The change of the position's sum, modulo 2^64. Adding it with wrapping is exact, because the
+    /// old and the new sum both fit a u64.
     pub(crate) delta: u64,
 }
 
@@ -110,7 +107,6 @@ pub(crate) struct Scratch {
     buffers: Buffers,
 }
 
-/// The inputs and outputs of the function that hashes many nodes at once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Buffers {
     pub(crate) blocks: Vec<Block>,
@@ -131,18 +127,18 @@ impl Partition {
         // below never reads that log.
         let _stream = Stream::open();
         let Scratch { levels, buffers } = scratch;
-        let (at, slot, to) = (self.root.at, self.slot, changes.len() as u32);
+        let (at, depth, to) = (self.root.at, self.depth, changes.len() as u32);
         levels.resize_with(levels.len().max(1), Vec::new);
         levels[0].clear();
-        levels[0].push(Item { at, parent: 0, turn: 0, slot, from: 0, to, delta: 0 });
-        let mut depth = 0;
-        while !levels[depth].is_empty() {
-            levels.resize_with(levels.len().max(depth + 2), Vec::new);
-            let (here, below) = levels.split_at_mut(depth + 1);
+        levels[0].push(Item { at, parent: 0, child_index: 0, depth, from: 0, to, delta: 0 });
+        let mut height = 0;
+        while !levels[height].is_empty() {
+            levels.resize_with(levels.len().max(height + 2), Vec::new);
+            let (here, below) = levels.split_at_mut(height + 1);
             let next = &mut below[0];
             next.clear();
             let mut index = 0;
-            for items in here[depth].chunks_mut(DESCEND_ITEMS) {
+            for items in here[height].chunks_mut(DESCEND_ITEMS) {
                 let first_new = next.len();
                 for item in items {
                     self.descend(item, index, changes, batch, next);
@@ -150,9 +146,9 @@ impl Partition {
                 }
                 self.prefetch_items(&next[first_new..], changes, batch);
             }
-            depth += 1;
+            height += 1;
         }
-        for level in (0..depth).rev() {
+        for level in (0..height).rev() {
             let (above, here) = levels.split_at_mut(level);
             let above = above.last_mut().map_or(&mut [][..], Vec::as_mut_slice);
             for items in here[0].chunks_mut(ASCEND_ITEMS) {
@@ -161,7 +157,6 @@ impl Partition {
         }
     }
 
-    /// Prefetches the nodes and changes that `items` will need when they descend.
     #[inline]
     fn prefetch_items<B: Batch + ?Sized>(&self, items: &[Item], changes: &[Change], batch: &B) {
         for item in items {
@@ -169,9 +164,9 @@ impl Partition {
         }
         for item in items {
             if !matches!(item.at.target(), Target::Node(_)) && item.from < item.to {
-                // The slot is a leaf or empty, so the next step also reads the change's key and
+                // The position is a leaf or empty, so the next step also reads the change's key and
                 // value.
-                batch.prefetch(changes[item.from as usize].position);
+                batch.prefetch(changes[item.from as usize].index);
             }
         }
     }
@@ -181,5 +176,5 @@ impl Partition {
 /// equal.
 #[inline]
 pub(crate) fn order<B: Batch + ?Sized>(a: &Change, b: &Change, batch: &B) -> Ordering {
-    a.head.cmp(&b.head).then_with(|| batch.key(a.position).cmp(batch.key(b.position)))
+    a.leading.cmp(&b.leading).then_with(|| batch.key(a.index).cmp(batch.key(b.index)))
 }

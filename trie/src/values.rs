@@ -1,8 +1,7 @@
-//! Stores the trie's values that are too long to fit into their fixed-size leaves. Such a leaf
-//! holds a `ValueRef` instead of its value.
+//! Stores the trie's values that are too long to fit into their fixed-size leaves.
 //!
-//! Values of up to 64 bytes, such as hashes, go into slabs (arenas of equally sized elements), so
-//! they need no allocation of their own. Longer values are boxed.
+//! Values of up to 64 bytes, such as hashes, go into slabs, so they need no allocation of their
+//! own. Longer values are boxed.
 
 #![allow(
     clippy::indexing_slicing,
@@ -20,15 +19,13 @@ pub(crate) struct ValueRef {
     pub(crate) len: u16,
 }
 
-/// The long values of one partition, a subtree of the trie that is updated independently.
+/// The long values of one partition.
 #[derive(Clone, Debug)]
 pub(crate) struct Values {
     up_to_32: Slab<[u8; 32]>,
     up_to_64: Slab<[u8; 64]>,
     boxed: Vec<Box<[u8]>>,
-    /// The indices in `boxed` that have been freed and can be reused.
     free_boxes: Vec<u32>,
-    /// The total length of the values in `boxed`.
     boxed_bytes: usize,
 }
 
@@ -38,7 +35,6 @@ impl Values {
         Self { up_to_32, up_to_64, boxed: Vec::new(), free_boxes: Vec::new(), boxed_bytes: 0 }
     }
 
-    /// Stores a value, and returns the `number` for its `ValueRef`.
     pub(crate) fn put(&mut self, value: &[u8]) -> u32 {
         match value.len() {
             ..=32 => self.up_to_32.alloc(padded(value)),
@@ -56,7 +52,6 @@ impl Values {
         }
     }
 
-    /// Returns a stored value, without the padding that it has in a slab.
     #[inline]
     pub(crate) fn get(&self, ValueRef { number, len }: ValueRef) -> &[u8] {
         match len {
@@ -66,7 +61,6 @@ impl Values {
         }
     }
 
-    /// Removes a value, so that `put` can reuse its number.
     pub(crate) fn free(&mut self, ValueRef { number, len }: ValueRef) {
         match len {
             ..=32 => self.up_to_32.free(number),
@@ -84,7 +78,6 @@ impl Values {
             && self.free_boxes.len() == self.boxed.len()
     }
 
-    /// Returns the allocated memory in bytes, including unused capacity.
     pub(crate) fn bytes(&self) -> usize {
         self.up_to_32.bytes()
             + self.up_to_64.bytes()
@@ -93,7 +86,6 @@ impl Values {
     }
 }
 
-/// Pads `bytes`, which must not be longer than `N`, with zeros to `N` bytes.
 #[inline]
 pub(crate) fn padded<const N: usize>(bytes: &[u8]) -> [u8; N] {
     let mut padded = [0; N];

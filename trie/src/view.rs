@@ -1,14 +1,9 @@
 //! Lookups, iteration and Merkle proofs for one state of a trie. This is either the current state,
 //! or an old state that the trie has retained for an epoch.
 //!
-//! The keys are divided by their first few trits (base-3 digits) into subtrees called *partitions*,
-//! and `Top` holds the few nodes above them. A *slot* is a position in the trie, and a *cell* is a
-//! node as it is stored in memory.
-//!
-//! The trie is path-compressed: an inner node *skips* the trits that all its keys share. A cell can
-//! skip any number of trits, but a node in a proof can skip at most 105. So a cell with a longer
-//! skip appears in proofs as a *chain* of two nodes: an upper node with a single child, and a lower
-//! node that branches.
+//! A cell can skip any number of trits, but a node in a proof can skip at most 105. So a cell with
+//! a longer skip appears in proofs as a [chain](crate::levels) of two nodes: an upper node with a
+//! single child, and a lower node that branches.
 
 use crate::cell::{NodeCell, Ref, Target, span};
 use crate::entry::Entry;
@@ -18,7 +13,7 @@ use crate::past::Moments;
 use crate::settings::Settings;
 use crate::top::Top;
 use smt_trie_proof::{
-    InnerNode, Key, KeyPath, LeafNode, Nodes, Proof, Root, SKIP_TRITS_MAX, Slot, leading_trits,
+    InnerNode, Key, KeyPath, LeafNode, Nodes, Position, Proof, Root, SKIP_TRITS_MAX, leading_trits,
 };
 
 /// A trie as it is now or was at a retained epoch. Reads see that state and no other.
@@ -55,14 +50,14 @@ impl<'a> View<'a> {
 
     /// Returns the value and sum of `key`, if it is present.
     pub fn get(&self, key: &Key) -> Option<Entry<'a>> {
-        let head = leading_trits(key);
-        let part = self.partition_of_head(head);
+        let leading = leading_trits(key);
+        let part = self.partition_of_leading(leading);
         let root = self.top.parts.get(part)?;
         if root.len == 0 {
             return None;
         }
         let partition = self.partition(part);
-        let leaf = partition.find(root.at, key, head, partition.moments(self.epoch))?;
+        let leaf = partition.find(root.at, key, leading, partition.moments(self.epoch))?;
         Some(Entry { value: partition.value(leaf), sum: leaf.sum })
     }
 
@@ -93,28 +88,25 @@ impl<'a> View<'a> {
         smt_trie_proof::prove_sums(self, key)
     }
 
-    /// Returns the index of the partition for a key whose first 40 trits are `head`.
+    /// Returns the index of the partition for a key whose first 40 trits are `leading`.
     #[allow(
         clippy::arithmetic_side_effects,
         clippy::cast_possible_truncation,
         reason = "1 to 3^6 partitions"
     )]
-    fn partition_of_head(&self, head: u64) -> usize {
+    fn partition_of_leading(&self, leading: u64) -> usize {
         if self.partitions.len() == 1 {
             return 0;
         }
         // The division leaves the trits above the partitions' roots, and the remainder drops the
         // prefix that all keys share.
-        (head / span(self.settings.partition_slot()) % self.partitions.len() as u64) as usize
+        (leading / span(self.settings.partition_depth()) % self.partitions.len() as u64) as usize
     }
 
-    /// Returns the partition with the index `part`.
     fn partition(&self, part: usize) -> &'a Partition {
         self.partitions.get(part).expect("partitions are named by numbers that they have")
     }
 
-    /// Looks up the inner node `number` in the slot `at`. Returns its cell, and its partition
-    /// unless the node is above the partitions.
     fn cell(&self, at: At, number: u32) -> Option<(&'a NodeCell, Option<&'a Partition>)> {
         match at.part {
             None => Some((self.top.nodes.get(usize::try_from(number).ok()?)?, None)),
@@ -125,12 +117,12 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Returns a handle for the slot at depth `slot`, whose content `at` is a reference from `Top`.
+    /// Returns a handle for the position at `depth`, whose content `at` is a reference from `Top`.
     ///
     /// `Top` has no real leaves, and uses a reference to leaf i to mean partition i. For such a
     /// reference, the handle points to the root of that partition.
-    fn enter(&self, at: Ref, slot: u8) -> At {
-        let above = At { part: None, at, slot, lower: false, moments: Moments::NOW };
+    fn enter(&self, at: Ref, depth: u8) -> At {
+        let above = At { part: None, at, depth, lower: false, moments: Moments::NOW };
         let Target::Leaf(number) = at.target() else { return above };
         let Ok(part) = usize::try_from(number) else { return above };
         let at = self.top.parts.get(part).map_or(Ref::NOTHING, |root| root.at);
@@ -139,26 +131,23 @@ impl<'a> View<'a> {
     }
 }
 
-/// A handle for one slot of a [`View`].
+/// A handle for one position of a [`View`].
 #[derive(Clone, Copy, Debug)]
 pub struct At {
-    /// The index of the slot's partition, or `None` above the partitions.
+    /// The index of the position's partition, or `None` above the partitions.
     part: Option<usize>,
-    /// The slot's content: nothing, a leaf or an inner node.
     at: Ref,
-    /// The slot's depth, in trits.
-    slot: u8,
+    depth: u8,
     /// Whether this is the lower node of a chain.
     lower: bool,
-    /// Selects the version to read. A partition logs the old contents of the cells that it changes,
-    /// and these are the positions that its logs had reached when the version was retained.
+    /// Selects the version to read.
     moments: Moments,
 }
 
 impl At {
-    /// Returns whether `cell`, in this slot, skips so many trits that it appears as a chain.
+    /// Returns whether `cell`, in this position, skips so many trits that it appears as a chain.
     fn has_chain(&self, cell: &NodeCell) -> bool {
-        cell.branch.saturating_sub(self.slot) > SKIP_TRITS_MAX
+        cell.branch.saturating_sub(self.depth) > SKIP_TRITS_MAX
     }
 }
 
@@ -168,7 +157,6 @@ fn path(at: At, cell: &NodeCell, partition: Option<&Partition>) -> KeyPath {
     partition.expect("prefixes above partitions have at most 40 trits").path_below(cell, at.moments)
 }
 
-/// The interface through which `smt_trie_proof` walks down the trie to build a proof.
 impl Nodes for View<'_> {
     type At = At;
 
@@ -176,33 +164,29 @@ impl Nodes for View<'_> {
         self.settings.root_depth
     }
 
-    fn root_slot(&self) -> At {
+    fn root_position(&self) -> At {
         self.enter(self.top.at, self.root_depth())
     }
 
-    /// Returns the content of the slot `at`, in the form in which it is hashed.
     #[inline]
-    fn open(&self, at: At) -> Slot<'_> {
+    fn open(&self, at: At) -> Position<'_> {
         match at.at.target() {
-            Target::Nothing => Slot::Empty,
+            Target::Nothing => Position::Empty,
             Target::Leaf(number) => {
-                let Some(part) = at.part else { return Slot::Empty };
+                let Some(part) = at.part else { return Position::Empty };
                 let partition = self.partition(part);
                 let leaf = partition.leaf_at(number, at.moments.leaves);
                 let value = partition.value(leaf);
-                Slot::Leaf(LeafNode { slot: at.slot, key: &leaf.key, value, sum: leaf.sum })
+                Position::Leaf(LeafNode { depth: at.depth, key: &leaf.key, value, sum: leaf.sum })
             }
             Target::Node(number) => {
-                let Some((cell, partition)) = self.cell(at, number) else { return Slot::Empty };
-                // `short_skip` gives the skipped trits if they lie within the 40 that the cell
-                // stores. If they do not, `Levels` reads them from a key, and builds one node or a
-                // chain, whose upper node is `top` and whose lower node is `last`.
-                Slot::Inner(match short_skip(cell, cell.branch.saturating_sub(at.slot)) {
+                let Some((cell, partition)) = self.cell(at, number) else { return Position::Empty };
+                Position::Inner(match short_skip(cell, cell.branch.saturating_sub(at.depth)) {
                     Some(skip) => {
-                        InnerNode { slot: at.slot, skip, sum: cell.sum, children: cell.hashes }
+                        InnerNode { depth: at.depth, skip, sum: cell.sum, children: cell.hashes }
                     }
                     None => {
-                        let levels = Levels::new(cell, at.slot, || path(at, cell, partition));
+                        let levels = Levels::new(cell, at.depth, || path(at, cell, partition));
                         if at.lower { levels.last } else { *levels.top() }
                     }
                 })
@@ -210,26 +194,24 @@ impl Nodes for View<'_> {
         }
     }
 
-    /// Returns the slot of child number `turn` (0, 1 or 2) of the node in `at`. That slot is empty
-    /// if there is no such child.
     #[inline]
-    fn child(&self, at: At, turn: u8) -> At {
+    fn child(&self, at: At, child_index: u8) -> At {
         let nothing = At { at: Ref::NOTHING, ..at };
         let Target::Node(number) = at.at.target() else { return nothing };
         let Some((cell, partition)) = self.cell(at, number) else { return nothing };
         if at.has_chain(cell) && !at.lower {
             // The upper node of a chain has one child, at the trit that follows its skip.
-            let on = path(at, cell, partition).trit(at.slot.saturating_add(SKIP_TRITS_MAX));
-            return if on == turn { At { lower: true, ..at } } else { nothing };
+            let on = path(at, cell, partition).trit(at.depth.saturating_add(SKIP_TRITS_MAX));
+            return if on == child_index { At { lower: true, ..at } } else { nothing };
         }
-        let child = cell.children.get(usize::from(turn)).copied().unwrap_or(Ref::NOTHING);
-        let slot = cell.branch.saturating_add(1);
+        let child = cell.children.get(usize::from(child_index)).copied().unwrap_or(Ref::NOTHING);
+        let depth = cell.branch.saturating_add(1);
         match partition {
             Some(partition) => {
                 partition.prefetch(child);
-                At { at: child, slot, lower: false, ..at }
+                At { at: child, depth, lower: false, ..at }
             }
-            None => self.enter(child, slot),
+            None => self.enter(child, depth),
         }
     }
 }

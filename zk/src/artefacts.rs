@@ -1,10 +1,9 @@
 //! Reads and writes the files that a prover needs: a compiled circuit and its Groth16 keys.
 //!
-//! A compiled circuit consists of its constraints and its *witness program*, which computes all of
-//! the circuit's variables from the inputs. The keys can be in a different folder from the circuit,
-//! because an installed circuit is read-only.
+//! A compiled circuit consists of its constraints and its [`WitnessProgram`]. The keys can be in a
+//! different folder from the circuit, because an installed circuit is read-only.
 //!
-//! A network either has its *own key* from a trusted setup, or uses the *development key*, which
+//! A network either has its own key from a trusted setup, or uses the *development key*, which
 //! anybody can derive from a public seed.
 //!
 //! | file | contents | made by |
@@ -41,7 +40,6 @@ use std::path::{Path, PathBuf};
 /// The seed of the development keys. **Anybody can make these keys and prove anything with them.**
 pub const INSECURE_SEED: [u8; 32] = *b"smt-node insecure development k1";
 
-/// The JSON file that lists the constraint count and the hash of every circuit.
 const HASHES: &str = include_str!("../../circuits/hashes.json");
 
 /// The reason why a circuit or its key cannot be loaded or saved.
@@ -97,7 +95,6 @@ pub enum Progress {
     KeyNotKept(io::ErrorKind),
 }
 
-/// Returns the hash of the constraints that `circuits/hashes.json` lists for the circuit `name`.
 fn hash_of(name: &str) -> Option<&'static str> {
     let (_, instance) = HASHES.split_once(&format!("\"{name}\": {{"))?;
     let (_, hash) = instance.split_once("\"r1cs\": \"")?;
@@ -116,7 +113,6 @@ pub fn is_there(folder: &Path, name: &str) -> bool {
     ["r1cs", "r1cs.br"].iter().any(|kind| folder.join(format!("{name}.{kind}")).is_file())
 }
 
-/// Reads a whole file, and names the file in any error.
 fn read(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     fs::read(file).map_err(|source| ArtefactError::File {
         operation: "reading",
@@ -125,7 +121,6 @@ fn read(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     })
 }
 
-/// Reads and decompresses a Brotli file.
 fn unpack(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     let mut bytes = Vec::new();
     brotli_decompressor::BrotliDecompress(&mut read(file)?.as_slice(), &mut bytes).map_err(
@@ -169,7 +164,6 @@ pub fn development_key(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<ProvingKey<Bn254>, ArtefactError> {
     let file = development_key_file(folder, name);
-    // `fits` checks that the key has as many points as these constraints need.
     let kept = read_key(&file).filter(|key| fits(key, r1cs).is_ok());
     kept.map_or_else(|| make_key(&file, r1cs, progress), Ok)
 }
@@ -183,8 +177,6 @@ pub fn insecure_key(r1cs: &R1cs) -> Result<ProvingKey<Bn254>, ProveError> {
     Ok(setup::key(r1cs, &INSECURE_SEED, &mut |_| {})?)
 }
 
-/// Returns the path, without extension, of the files for the network's own key whose verifying key
-/// has the hash `vk_hash`.
 fn network_key_file(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
     folder.join(format!("{name}-{}", hex(vk_hash.as_bytes().get(..4).unwrap_or_default())))
 }
@@ -240,15 +232,11 @@ pub fn r1cs_file(folder: &Path, name: &str) -> Result<Vec<u8>, ArtefactError> {
     Ok(bytes)
 }
 
-/// Reads a circuit's constraints without verifying their hash, from the compressed file if there is
-/// one. Returns the uncompressed bytes and the path of the file that was read.
 fn unchecked_r1cs_file(folder: &Path, name: &str) -> Result<(Vec<u8>, PathBuf), ArtefactError> {
     let [plain, packed] = ["r1cs", "r1cs.br"].map(|kind| folder.join(format!("{name}.{kind}")));
     Ok(if packed.is_file() { (unpack(&packed)?, packed) } else { (read(&plain)?, plain) })
 }
 
-/// Checks that `bytes` have the SHA-256 hash that `circuits/hashes.json` lists for the circuit
-/// `name`. `file` is used only in the error.
 fn check_hash(bytes: &[u8], file: PathBuf, name: &str) -> Result<(), ArtefactError> {
     let want = hash_of(name).unwrap_or("that of no circuit");
     let got = hex(&Sha256::digest(bytes));

@@ -1,5 +1,5 @@
 //! Reads the Groth16 key that a trusted setup ceremony has produced, and writes keys in the same
-//! format. `smt-node zk import` and `zk export` use this module.
+//! format.
 //!
 //! A person who makes a circuit's keys alone knows their secrets, and can forge proofs. In a
 //! ceremony, several contributors each add a secret. Nobody can forge proofs as long as **one** of

@@ -11,8 +11,8 @@
 //! Both are split again, until only single values are left. These come out in bit-reversed order.
 //! The inverse FFT undoes the splits.
 //!
-//! Each split is called a *block*, and needs just one root s. The two halves of block b are split
-//! by the blocks 2b and 2b + 1. The domain starts at block 0 (modulo X^n - 1), and the odd coset at
+//! Each split is called a block, and needs just one root s. The two halves of block b are split by
+//! the blocks 2b and 2b + 1. The domain starts at block 0 (modulo X^n - 1), and the odd coset at
 //! block 1 (modulo X^n + 1). So one table of roots serves both.
 //!
 //! Source: Gentleman and Sande (1966). For the view as remainders: Fiduccia, "Polynomial evaluation
@@ -56,12 +56,10 @@ impl Domain {
         Some(Domain { roots, size_inverse })
     }
 
-    /// Returns n, the number of coefficients and of values.
     pub(crate) fn size(&self) -> usize {
         self.roots.len()
     }
 
-    /// Returns 1 / n.
     pub(crate) fn size_inverse(&self) -> Fr {
         self.size_inverse
     }
@@ -73,8 +71,8 @@ impl Domain {
         self.fft(values, 1);
     }
 
-    /// Computes the inverse FFT of a block in place. It turns the values of a remainder into its
-    /// coefficients, multiplied by the number of values.
+    /// Turns the values of a block's remainder into its coefficients, multiplied by the number of
+    /// values.
     fn inverse_fft(&self, values: &mut [Fr], block: usize) {
         let Some((low, high)) = halves(values) else { return };
         in_parallel(low, high, |half, side| self.inverse_fft(half, 2 * block + side));
@@ -94,8 +92,7 @@ impl Domain {
         }
     }
 
-    /// Computes the FFT of a block in place. It turns the coefficients of a remainder into its
-    /// values.
+    /// Turns the coefficients of a block's remainder into its values.
     fn fft(&self, values: &mut [Fr], block: usize) {
         let Some((low, high)) = halves(values) else { return };
         let root = self.roots.get(block).copied().unwrap_or(Fr::ZERO);
@@ -107,12 +104,10 @@ impl Domain {
     }
 }
 
-/// Splits `values` in half, or returns `None` if there is only one value.
 fn halves(values: &mut [Fr]) -> Option<(&mut [Fr], &mut [Fr])> {
     (values.len() > 1).then(|| values.split_at_mut(values.len() / 2))
 }
 
-/// Calls `work(low, 0)` and `work(high, 1)`, in parallel if the halves are long enough.
 fn in_parallel(low: &mut [Fr], high: &mut [Fr], work: impl Fn(&mut [Fr], usize) + Sync) {
     if low.len() < PARALLEL_MIN {
         work(low, 0);

@@ -1,9 +1,5 @@
 //! Converts keys, signatures, committees and Merkle paths into the named inputs of the circom
-//! templates in `circuits/`. `Step` builds its inputs from these parts, and tests use them to check
-//! single templates.
-//!
-//! The signatures are EdDSA on BabyJubJub (`Jub` in type names), a curve that is cheap to use
-//! inside a circuit.
+//! templates in `circuits/`.
 
 use smt_types::crypto::{Field, JubSecretKey};
 use smt_types::header::HeaderSignature;
@@ -35,7 +31,7 @@ pub enum InputError {
 }
 
 impl Inputs {
-    /// Appends values to the input `name`. If there is no such input yet, it is added at the end.
+    /// Appends values to the input `name`.
     pub(crate) fn put(&mut self, name: &'static str, values: impl IntoIterator<Item = Field>) {
         match self.0.iter_mut().find(|(other, _)| *other == name) {
             Some((_, all)) => all.extend(values),
@@ -47,7 +43,6 @@ impl Inputs {
         self.put(name, [Field::from_u128(value.into())]);
     }
 
-    /// Appends the values of each input in `other` to the input with the same name.
     pub(crate) fn extend(&mut self, other: Inputs) {
         for (name, values) in other.0 {
             self.put(name, values);
@@ -61,15 +56,12 @@ impl Inputs {
     }
 }
 
-/// Decompresses a BabyJubJub point into its coordinates x and y. `what` names the point in an
-/// error.
 fn point(what: &'static str, bytes: [u8; 32]) -> Result<[Field; 2], InputError> {
     let key = JubPublicKey::from_bytes(bytes).map_err(|_| InputError::Point { what })?;
     let (x, y) = key.coordinates().ok_or(InputError::Point { what })?;
     Ok([x, y])
 }
 
-/// Splits a signature (R, S) into the coordinates of the point R and the scalar S.
 fn split_signature(signature: &JubSignature) -> Result<([Field; 2], Field), InputError> {
     let (r, s) = signature.0.split_at(32);
     let mut bytes = [[0; 32]; 2];
@@ -107,7 +99,6 @@ pub fn signature(
     Ok(inputs)
 }
 
-/// Returns x and y of each member's BabyJubJub key, in the order of the seats.
 fn keys(committee: &Committee) -> Result<Vec<Field>, InputError> {
     let keys = committee.indices().filter_map(|position| committee.keys(position));
     let points = keys.map(|keys| point("a replica's key", *keys.jub.as_bytes()));

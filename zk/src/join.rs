@@ -1,13 +1,12 @@
 //! Prepares the inputs of the circuit `Join` (`circuits/lib/join.circom`) for a prover, and repeats
-//! the circuit's checks *natively*, that is, in plain Rust.
+//! the circuit's checks natively in Rust.
 //!
 //! `Join` combines the proofs of three triangles into a proof of their parent. It proves that:
 //!
-//! 1. Three claims are proven, all by `Step`s or all by `Join`s. Each claim is *balanced*, which
-//!    means that its proof has checked the sums of money.
+//! 1. Three [`Claim`]s are proven, all by `Step`s or all by `Join`s. Each claim is balanced.
 //! 2. No triangle has received more money from a sibling than the sibling has sent to it.
-//! 3. The new claim's root is the Merkle parent of the three roots. Likewise its *origin*, the root
-//!    at genesis, is the parent of the three origins. Its sums are the totals of the three claims.
+//! 3. The new claim's root is the Merkle parent of the three roots. Likewise its origin is the
+//!    parent of the three origins. Its sums are the totals of the three claims.
 //!
 //! The circuit joins any three triangles, but only siblings in their proper order give an origin
 //! that a verifier accepts.
@@ -68,8 +67,8 @@ impl Join {
     }
 
     /// Returns the inputs of the template `JoinBody`. These are all inputs of `Join` except the
-    /// *hints*, the precomputed values with which the circuit verifies the three proofs. This
-    /// function checks nothing, so the circuit may reject the inputs.
+    /// [hints](crate::verifier) for verifying the three proofs. This function checks nothing, so
+    /// the circuit may reject the inputs.
     #[must_use]
     pub fn body(&self, keys: &Keys) -> Inputs {
         let claims = self.children.each_ref().map(|child| &child.claim);
@@ -86,7 +85,6 @@ impl Join {
             inputs.put_number("money", claim.money);
             inputs.put_number("time", claim.oldest_us);
             inputs.put_number("epochs", claim.epochs);
-            // The flows are the sums that the child has sent to and received from other triangles.
             inputs.put("flow", flow_fields(&claim.flows));
         }
         inputs

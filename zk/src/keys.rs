@@ -1,8 +1,5 @@
-//! Holds a network's verifying keys for the two circuits, `Step` and `Join`. Nodes and provers use
-//! them to verify the proof of a triangle.
-//!
-//! The circuits verify such proofs too. For that they need *hints*, extra inputs that the prover
-//! precomputes from the key and the proof.
+//! A network's verifying keys, and the [hints](crate::verifier) with which a circuit verifies a
+//! proof under them.
 
 use crate::recursion::{self, KeyError};
 use crate::statement_error::StatementError;
@@ -37,7 +34,6 @@ struct Key {
 impl Eq for Key {}
 
 impl Key {
-    /// Decodes, validates and hashes a compressed verifying key.
     fn read(bytes: &[u8]) -> Result<Arc<Key>, KeyError> {
         // Reading the key this way checks that its points are in their groups, so the second
         // decoding below can skip that check.

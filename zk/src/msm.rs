@@ -1,9 +1,9 @@
 //! Computes multi-scalar multiplications, Σ sᵢ Pᵢ, for the Groth16 prover. The points Pᵢ come from
 //! the proving key, and the scalars sᵢ from the witness.
 //!
-//! This is Pippenger's method. Each scalar is split into signed *digits* of equal width, and each
+//! This is Pippenger's method. Each scalar is split into signed digits of equal width, and each
 //! digit position is called a *window*. Within a window, all points with the same digit are added
-//! into one *bucket*, so that only the bucket's sum has to be multiplied by the digit.
+//! into one bucket, so that only the bucket's sum has to be multiplied by the digit.
 //!
 //! The method is tuned in three ways:
 //!
@@ -11,12 +11,12 @@
 //!   point is simply added or subtracted.
 //! - One witness multiplies several lists of points, so its digits are computed only once.
 //! - Buckets are kept in affine coordinates. An addition then needs a field inversion, but a whole
-//!   *batch* of additions shares one inversion. That leaves 6 field multiplications per addition
+//!   batch of additions shares one inversion. That leaves 6 field multiplications per addition
 //!   instead of 10.
 //!
 //! A point cannot join the batch if the batch already adds to its bucket. Nor can it join if it has
 //! the same x as the bucket's sum, because the affine formula would divide by 0. Such a point goes
-//! into the bucket's *overflow*, a second sum whose coordinates need no inversion.
+//! into the bucket's overflow, a second sum whose coordinates need no inversion.
 //!
 //! Key generation uses the same digits and batches, through [`FixedBase`].
 //!
@@ -54,11 +54,9 @@ const PLAIN_BUCKETS: usize = 8 * BATCH_MAX;
 
 /// A list of scalars, split into digits for multiplication.
 pub(crate) struct Scalars {
-    /// The indices of the scalars that are 1.
     ones: Vec<u32>,
-    /// The indices of the scalars that are -1.
     minus_ones: Vec<u32>,
-    /// The indices of all other nonzero scalars.
+    /// The indices of the scalars that are not 0, 1 or -1.
     others: Vec<u32>,
     /// The digits of the scalars in `others`, with one list per window and the lowest window first.
     /// Each digit is between -2^(width - 1) and 2^(width - 1).
@@ -73,7 +71,6 @@ fn cost(count: usize, width: u32) -> usize {
     (6 * count + 26 * buckets) * BITS.div_ceil(width) as usize
 }
 
-/// Returns the digit width with the lowest cost for `count` scalars.
 fn width_for(count: usize) -> u32 {
     (2..=WIDTH_MAX).min_by_key(|width| cost(count, *width)).unwrap_or(WIDTH_MAX)
 }
@@ -95,8 +92,6 @@ impl Scalars {
         )
     }
 
-    /// Sets aside the scalars that are 0, 1 or -1, and splits the others into signed digits of
-    /// `width` bits.
     fn with_width(scalars: &[Fr], width: u32) -> Scalars {
         let (mut ones, mut minus_ones, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for (index, scalar) in (0u32..).zip(scalars) {
@@ -195,7 +190,6 @@ impl<P: SWCurveConfig> FixedBase<P> {
         }
     }
 
-    /// Returns the generator multiplied by each scalar.
     pub(crate) fn multiples(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
         scalars
             .par_chunks(PLAIN_BUCKETS)
@@ -203,8 +197,7 @@ impl<P: SWCurveConfig> FixedBase<P> {
             .collect()
     }
 
-    /// Multiplies the generator by each scalar. Every scalar gets its own bucket, to which one
-    /// point of the table is added for each digit.
+    /// Every scalar gets its own bucket, to which one point of the table is added for each digit.
     fn multiples_on_one_thread(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
         let mut buckets = Buckets::new(scalars.len());
         let Scalars { ones, minus_ones, others, digits, .. } =
@@ -241,7 +234,6 @@ struct Buckets<P: SWCurveConfig> {
 }
 
 impl<P: SWCurveConfig> Buckets<P> {
-    /// Creates `count` empty buckets.
     fn new(count: usize) -> Buckets<P> {
         // With this size, about one point in sixteen finds its bucket already in the batch.
         let batch_size = (count / 8).clamp(1, BATCH_MAX);
@@ -256,7 +248,6 @@ impl<P: SWCurveConfig> Buckets<P> {
     }
 
     /// Adds `point` to a bucket. The addition is normally queued, and runs when the batch is full.
-    /// A point that cannot join the batch is added to the bucket's overflow at once.
     fn add(&mut self, bucket: usize, point: Affine<P>) {
         let indices =
             (self.sums.get_mut(bucket), self.busy.get_mut(bucket), self.overflow.get_mut(bucket));
@@ -280,7 +271,6 @@ impl<P: SWCurveConfig> Buckets<P> {
         }
     }
 
-    /// Performs all pending additions, with one shared field inversion.
     fn finish_batch(&mut self) {
         serial_batch_inversion_and_mul(&mut self.differences, &P::BaseField::ONE);
         for ((bucket, point), inverse) in self.batch.drain(..).zip(self.differences.drain(..)) {
@@ -296,7 +286,6 @@ impl<P: SWCurveConfig> Buckets<P> {
         }
     }
 
-    /// Finishes the pending additions, and returns the sum of all buckets with their overflows.
     fn total(mut self) -> Projective<P> {
         self.finish_batch();
         let mut total = Bucket::ZERO;

@@ -1,8 +1,7 @@
-//! Writes the *proof file*, with which a light client verifies the state of the whole network.
+//! Writes the [`ProofFile`], with which a light client verifies the state of the whole network.
 //!
-//! The client knows only the genesis hash. So besides the state and its proof, the file has an
-//! *opening*: the other values that the client needs to recompute this hash. `Origin` holds all
-//! inputs of the hash.
+//! The client knows only the genesis hash. So besides the state and its proof, the file has the
+//! other values that the client needs to recompute this hash.
 
 use crate::keys::Keys;
 use smt_ledger::GenesisState;

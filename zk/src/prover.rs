@@ -1,16 +1,13 @@
-//! A Groth16 prover and verifier on BN254, for circuits that circom has compiled.
+//! A Groth16 prover and verifier on BN254, for an [`R1cs`] that circom has compiled.
 //!
-//! A *signal* is one variable of a circuit, and the witness holds the values of all signals. Each
-//! constraint is a · b = c, where a, b and c are linear combinations of signals.
-//!
-//! A proof consists of three curve points A, B and C. Most of the work goes into their *sums*:
+//! A proof consists of three curve points A, B and C. Most of the work goes into their sums:
 //! multi-scalar multiplications, in which each signal multiplies a point of the proving key.
 //!
 //! The prover differs from that of Groth's paper in two ways, neither of which is visible in a
 //! proof:
 //!
 //! - The sums are linear in the signals. So the prover keeps the previous proof's sums, and adds
-//!   only the *changes* of the signals. Inputs that stay the same then cost nothing, such as
+//!   only the changes of the signals. Inputs that stay the same then cost nothing, such as
 //!   placeholder shards, unchanged headers and the verifying key.
 //! - A proof is first made without random blinding, which saves the sum for B in G1, and is
 //!   randomised afterwards. This gives the same distribution. Source: Baghery, Kohlweiss, Siim and
@@ -46,7 +43,6 @@ pub struct Prover {
     /// The proving key, with two changes: `h_query` is in the bit-reversed order in which `domain`
     /// produces values, and the points for B in G1 are dropped.
     key: ProvingKey<Bn254>,
-    /// The precomputed roots of unity for the FFTs.
     domain: Domain,
     /// The signals and sums of the previous proof, which the next proof updates.
     sums: Mutex<Sums>,
@@ -114,9 +110,6 @@ pub fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
 }
 
 /// Checks that a proving key has the number of points that these constraints need.
-///
-/// # Errors
-/// [`ProveError::Key`] if it does not.
 pub(crate) fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveError> {
     // The FFTs cover all constraints, and one extra constraint for each public signal.
     let domain = r1cs
@@ -300,8 +293,7 @@ impl Prover {
     }
 
     /// Interpolates a, b and c from their `values` in the constraints, and evaluates a · b - c on
-    /// the *odd coset*. The FFT's domain consists of the n-th roots of 1, and its odd coset of the
-    /// n-th roots of -1.
+    /// the [odd coset](crate::domain).
     ///
     /// Groth16 needs the quotient of a · b - c by the domain's vanishing polynomial. No division is
     /// done here, because the key's points in `h_query` already account for the divisor.

@@ -1,9 +1,5 @@
 //! Reads and evaluates rank-1 constraint systems in circom's format (`.r1cs`, version 1, over
-//! BN254). The prover and the key generator both work from this form of a circuit.
-//!
-//! A *signal* is a variable of the circuit. Signal 0 is the constant 1, and the outputs and public
-//! inputs come next. Each constraint is a · b = c. Here a, b and c are *linear forms*: sums of
-//! *terms*, each a constant *factor* times a signal.
+//! BN254).
 //!
 //! A file consists of "r1cs", the version, the number of sections, and the sections. A section
 //! consists of its type, its length and its content. Numbers are little endian.
@@ -31,7 +27,6 @@ const MAX_BYTES: usize = 1 << 30;
 /// The minimum number of constraints that are handed to one thread.
 const CONSTRAINTS_MIN: usize = 1 << 12;
 
-/// One term of a linear form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Term {
     /// The index of the term's factor in [`R1cs::factors`].
@@ -47,8 +42,10 @@ pub(crate) struct Forms {
     ends: Vec<u32>,
 }
 
-/// The constraints of a circuit, each ⟨a, w⟩ ⟨b, w⟩ = ⟨c, w⟩ for the signals w. A term takes only 8
-/// bytes, because factors repeat and are stored once.
+/// The constraints of a circuit. A *signal* is a variable of the circuit, and a witness holds the
+/// values of all signals. Each constraint is a · b = c. Here a, b and c are *linear forms*: sums of
+/// terms, each a constant factor times a signal. A term takes only 8 bytes, because factors repeat
+/// and are stored once.
 #[derive(Clone, Debug)]
 pub struct R1cs {
     /// The number of signals, including the constant 1.
@@ -60,7 +57,6 @@ pub struct R1cs {
     pub(crate) inputs: Range<usize>,
     /// All distinct factors, beginning with those at the indices [`ONE`] and [`MINUS_ONE`].
     pub(crate) factors: Vec<Fr>,
-    /// The linear forms a, b and c of all constraints.
     forms: [Forms; 3],
 }
 
@@ -74,11 +70,9 @@ pub(crate) const MINUS_ONE: u32 = 1;
 #[error("not a constraint system over BN254 in circom's format: {0}")]
 pub struct R1csError(&'static str);
 
-/// A cursor over the bytes that have not been read yet.
 struct Rest<'a>(&'a [u8]);
 
 impl<'a> Rest<'a> {
-    /// Consumes and returns the next `count` bytes.
     fn take(&mut self, count: usize) -> Result<&'a [u8], R1csError> {
         let (taken, rest) = self.0.split_at_checked(count).ok_or(R1csError("it ends early"))?;
         self.0 = rest;
@@ -89,20 +83,17 @@ impl<'a> Rest<'a> {
         self.take(N)?.try_into().map_err(|_| R1csError("it ends early"))
     }
 
-    /// Reads a 32-bit number.
     fn count(&mut self) -> Result<usize, R1csError> {
         usize::try_from(u32::from_le_bytes(self.array()?))
             .map_err(|_| R1csError("a count is too large"))
     }
 
-    /// Reads a 64-bit number.
     fn length(&mut self) -> Result<usize, R1csError> {
         usize::try_from(u64::from_le_bytes(self.array()?))
             .map_err(|_| R1csError("a length is too large"))
     }
 }
 
-/// The distinct factors that have been read so far.
 struct Factors {
     all: Vec<Fr>,
     /// The index of each factor in `all`, keyed by its bytes in the file.
@@ -250,12 +241,10 @@ impl R1cs {
         }
     }
 
-    /// Returns the terms of a, b and c in one constraint.
     pub(crate) fn constraint(&self, constraint: usize) -> [&[Term]; 3] {
         self.forms.each_ref().map(|forms| forms.constraint(constraint))
     }
 
-    /// Evaluates the linear form `terms` for the values in `signals`.
     pub(crate) fn value(&self, terms: &[Term], signals: &[Fr]) -> Fr {
         terms.iter().fold(Fr::ZERO, |sum, Term { factor, signal }| {
             let signal = signals.get(*signal as usize).copied().unwrap_or_default();
@@ -276,7 +265,6 @@ impl R1cs {
         a * b == c
     }
 
-    /// Evaluates a, b and c in one constraint.
     pub(crate) fn constraint_values(&self, constraint: usize, signals: &[Fr]) -> [Fr; 3] {
         let [a, b, c] = self.constraint(constraint);
         let left = self.value(a, signals);
@@ -295,7 +283,6 @@ impl R1cs {
 }
 
 impl Forms {
-    /// Returns this form's terms in the constraint with the given index.
     fn constraint(&self, constraint: usize) -> &[Term] {
         let end = |constraint: usize| self.ends.get(constraint).map_or(0, |end| *end as usize);
         let start = constraint.checked_sub(1).map_or(0, end);

@@ -1,5 +1,5 @@
-//! Support for recursive proofs: the hash of a verifying key, and the *hints*, the extra inputs
-//! with which a circuit verifies a proof under that key.
+//! Support for recursive proofs: the hash of a verifying key, and the [hints](crate::verifier) with
+//! which a circuit verifies a proof under that key.
 //!
 //! A recursive circuit verifies earlier proofs of itself. But it cannot contain its own verifying
 //! key, because the key is derived from the circuit. So the key is passed in as a hint, and the
@@ -47,8 +47,8 @@ pub enum KeyError {
 
 /// Computes the hash of a verifying key as the circuits do, which takes a few milliseconds.
 ///
-/// The hash covers the key's *words*: the numbers that are precomputed from the key and passed to
-/// the circuit. The key's points must be in their groups, which is checked when a key is read.
+/// The hash covers the [`Word`]s that are precomputed from the key and passed to the circuit. The
+/// key's points must be in their groups, which is checked when a key is read.
 ///
 /// # Errors
 /// [`KeyError`] if the key cannot belong to one of our circuits, or would let anybody forge proofs.
@@ -56,7 +56,6 @@ pub fn vk_hash(key: &VerifyingKey<Bn254>) -> Result<Field, KeyError> {
     Ok(Field::from_ark(&key_hash(&words(key)?)))
 }
 
-/// Checks that the circuits can use `key`, and returns the numbers that are precomputed from it.
 fn words(key: &VerifyingKey<Bn254>) -> Result<Vec<Word>, KeyError> {
     let [zero, one] = key.gamma_abc_g1[..] else {
         return Err(KeyError::PublicInputs(key.gamma_abc_g1.len().saturating_sub(1)));
@@ -77,7 +76,6 @@ fn words(key: &VerifyingKey<Bn254>) -> Result<Vec<Word>, KeyError> {
     if key.delta_g2 == key.gamma_g2 {
         return Err(KeyError::Delta);
     }
-    // `Shape::whole` selects the real verifier circuit, as opposed to the shortened ones of tests.
     Shape::whole().key(key).ok_or(KeyError::Identity("a point made of IC0 and IC1"))
 }
 

@@ -5,15 +5,14 @@
 //! do not use that generator, because it first builds its own constraint system, which takes about
 //! 3 KB per constraint, and because it reports no progress.
 //!
-//! Each constraint is a · b = c, for three linear combinations of the circuit's variables, its
-//! *signals*. Each constraint is assigned one point of the *domain*, the n-th roots of 1.
+//! Each constraint of the [`R1cs`] is assigned one point of the [domain](crate::domain).
 //! Interpolating a signal's coefficients over the domain gives three polynomials, which the paper
 //! calls u_i, v_i and w_i. The key is built from their values at a secret point t, which are called
 //! `a`, `b` and `c` here. Gamma is 1, and the groups have their usual generators.
 //!
 //! The key's points for the quotient polynomial follow snarkjs instead of the paper. In the paper,
 //! the prover multiplies these points by the polynomial's coefficients. Here it multiplies them by
-//! values on the *odd coset*, the n-th roots of -1, which saves one FFT in each proof.
+//! values on the odd coset, which saves one FFT in each proof.
 //!
 //! Source: Groth, "On the Size of Pairing-based Non-interactive Arguments" (2016), section 3.2.
 
@@ -74,8 +73,7 @@ struct AtPoint {
 }
 
 impl AtPoint {
-    /// Evaluates the signals' polynomials at t. `lagrange` holds the values of the domain's
-    /// Lagrange polynomials at t.
+    /// `lagrange` holds the values of the domain's Lagrange polynomials at t.
     #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
     fn new(r1cs: &R1cs, lagrange: &[Fr]) -> AtPoint {
         let [mut a, b, c] = r1cs.forms().map(|form| {
@@ -110,7 +108,6 @@ struct Multiples<'a, P: SWCurveConfig> {
 }
 
 impl<P: SWCurveConfig> Multiples<'_, P> {
-    /// Returns the generator times each scalar. Works in chunks, so that it can report progress.
     fn of(&mut self, scalars: &[Fr]) -> Vec<Affine<P>> {
         let mut points = Vec::with_capacity(scalars.len());
         for part in scalars.chunks(CHUNK_POINTS) {
@@ -121,7 +118,6 @@ impl<P: SWCurveConfig> Multiples<'_, P> {
     }
 }
 
-/// Generates a proving key with [`key_of`], deriving all secrets from `seed`.
 pub(crate) fn key(
     r1cs: &R1cs,
     seed: &[u8; 32],

@@ -5,11 +5,11 @@
 //! made it.
 //!
 //! Such a key must not be mistaken for a ceremony's key, even if only its 296-byte verifying key is
-//! copied. So the key itself carries a *mark*: the x coordinates of its points alpha, beta and
-//! delta each end in ten zero bits. To produce the mark, each secret is incremented from a random
-//! start until its point qualifies. The secret keeps more than 240 bits of entropy.
+//! copied. So the key itself carries a tag: the x coordinates of its points alpha, beta and delta
+//! each end in ten zero bits. To produce the tag, each secret is incremented from a random start
+//! until its point qualifies. The secret keeps more than 240 bits of entropy.
 //!
-//! A ceremony's key has the mark by chance once in 2³⁰ times. The mark prevents mistakes, but not
+//! A ceremony's key has the tag by chance once in 2³⁰ times. The tag prevents mistakes, but not
 //! fraud: only a ceremony's transcript proves that the ceremony took place.
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
@@ -21,8 +21,8 @@ use ark_ec::{AffineRepr, CurveGroup as _};
 use ark_ff::{Field as _, PrimeField as _, UniformRand as _};
 use ark_groth16::{ProvingKey, VerifyingKey};
 
-/// The number of zero bits at the end of a marked point's x coordinate.
-const MARK_BITS: u32 = 10;
+/// The number of zero bits at the end of a tagged point's x coordinate.
+const TAG_BITS: u32 = 10;
 
 /// The reason why a key could not be generated.
 #[derive(Debug, thiserror::Error)]
@@ -51,38 +51,37 @@ pub fn key(r1cs: &R1cs, progress: &mut dyn FnMut(f64)) -> Result<ProvingKey<Bn25
     Ok(setup::key_of(r1cs, secrets(random), random, progress).map_err(ProveError::Groth16)?)
 }
 
-/// Draws the secrets alpha, beta and delta so that their points have the mark.
+/// Draws the secrets alpha, beta and delta so that their points have the tag.
 pub fn secrets(random: &mut Seeded) -> [Fr; 3] {
-    [marked::<G1Affine>(random), marked::<G2Affine>(random), marked::<G2Affine>(random)]
+    [tagged::<G1Affine>(random), tagged::<G2Affine>(random), tagged::<G2Affine>(random)]
 }
 
-/// Returns whether the key has the mark, which means that [`key`] has made it.
+/// Returns whether the key has the tag, which means that [`key`] has made it.
 #[must_use]
-pub fn is_marked(key: &VerifyingKey<Bn254>) -> bool {
-    has_mark(&key.alpha_g1) && has_mark(&key.beta_g2) && has_mark(&key.delta_g2)
+pub fn is_tagged(key: &VerifyingKey<Bn254>) -> bool {
+    has_tag(&key.alpha_g1) && has_tag(&key.beta_g2) && has_tag(&key.delta_g2)
 }
 
-/// Draws a random secret whose multiple of the generator has the mark. This takes about
-/// 2^[`MARK_BITS`] point additions.
-fn marked<P: AffineRepr<ScalarField = Fr, BaseField: ark_ff::Field<BasePrimeField = Fq>>>(
+/// Draws a random secret whose multiple of the generator has the tag. This takes about
+/// 2^[`TAG_BITS`] point additions.
+fn tagged<P: AffineRepr<ScalarField = Fr, BaseField: ark_ff::Field<BasePrimeField = Fq>>>(
     random: &mut Seeded,
 ) -> Fr {
     let mut secret = Fr::rand(random);
     let mut point = (P::generator() * secret).into_affine();
-    while !has_mark(&point) {
+    while !has_tag(&point) {
         secret += Fr::ONE;
         point = (point + P::generator()).into_affine();
     }
     secret
 }
 
-/// Returns whether the point's x coordinate ends in `MARK_BITS` zero bits. In G2, where a
-/// coordinate has two components, only the first is examined.
-fn has_mark<P: AffineRepr<BaseField: ark_ff::Field<BasePrimeField = Fq>>>(point: &P) -> bool {
+/// In G2, where a coordinate has two components, only the first is examined.
+fn has_tag<P: AffineRepr<BaseField: ark_ff::Field<BasePrimeField = Fq>>>(point: &P) -> bool {
     let first = point.x().and_then(|x| x.to_base_prime_field_elements().next());
     first.is_some_and(|x| {
         let [low, ..] = x.into_bigint().0;
-        low.trailing_zeros() >= MARK_BITS
+        low.trailing_zeros() >= TAG_BITS
     })
 }
 
@@ -101,7 +100,7 @@ mod tests {
                 && one.delta_g2 != other.delta_g2
         );
         assert!(one.beta_g2 != one.delta_g2);
-        assert!(is_marked(&one) && is_marked(&other) && !is_insecure(&one));
-        assert!(!is_marked(&setup::key(&r1cs, &[3; 32], &mut |_| {}).unwrap().vk));
+        assert!(is_tagged(&one) && is_tagged(&other) && !is_insecure(&one));
+        assert!(!is_tagged(&setup::key(&r1cs, &[3; 32], &mut |_| {}).unwrap().vk));
     }
 }

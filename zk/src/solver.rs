@@ -1,23 +1,21 @@
-//! Computes a witness for the prover directly from a circuit's constraints. The witness holds the
-//! values of all *signals*, the circuit's variables.
+//! Computes a witness for the prover directly from the constraints of an [`R1cs`].
 //!
 //! Circom generates a program for this job. But that program computes with 32-bit words, and takes
 //! longer than all the rest of a proof.
 //!
-//! Each constraint is a · b = c, where the *forms* a, b and c are linear combinations of signals. A
-//! constraint with only one unknown signal can be solved for that signal. So the solver starts from
-//! the inputs, and solves one constraint after another. Their order does not depend on the values,
-//! so `Search` finds it once, and `Solver` follows it for each proof.
+//! A constraint with only one unknown signal can be solved for that signal. So the solver starts
+//! from the inputs, and solves one constraint after another. Their order does not depend on the
+//! values, so `Search` finds it once, and `Solver` follows it for each proof.
 //!
-//! *Hints* need special treatment. They are the signals that a circom template computes outside the
-//! constraints, with `<--`. Our circuits have three kinds:
+//! Hints, the signals that a circom template computes outside the constraints with `<--`, need
+//! special treatment. Our circuits have three kinds:
 //!
-//! - A *quotient* is an unknown signal in a or b, so solving for it takes a division. If the
-//!   divisor is 0, the constraint does not determine the signal. The solver then chooses 1 if c has
-//!   no terms, which is what the template `IsZero` needs, and 0 otherwise.
-//! - The *bits* of a number are signals x with x (x - 1) = 0. Another constraint equates the number
+//! - A quotient is an unknown signal in a or b, so solving for it takes a division. If the divisor
+//!   is 0, the constraint does not determine the signal. The solver then chooses 1 if c has no
+//!   terms, which is what the template `IsZero` needs, and 0 otherwise.
+//! - The bits of a number are signals x with x (x - 1) = 0. Another constraint equates the number
 //!   with their sum, weighted by powers of two, and so determines all bits at once.
-//! - *Signs* are signals s with s² = v² for a known v. They work like bits, with v for 1 and -v
+//! - Signs are signals s with s² = v² for a known v. They work like bits, with v for 1 and -v
 //!   for 0. They occur in `MinusKeyTimesOdd`, the template that multiplies a public key by a
 //!   scalar.
 //!
@@ -48,7 +46,6 @@ use std::collections::{HashMap, VecDeque};
 /// constant, the solver adds the modulus to recover the number.
 const SIGNS_MIN: BigInt<4> =
     ark_ff::BigInt!("3884341998429863977476862365713935669604271499492666100538191929403086066508");
-/// The number of signs in `MinusKeyTimesOdd`.
 const SIGNS: usize = 254;
 
 /// A bit or a sign in a weighted sum, in which its weight is 2^`exponent`.
@@ -58,7 +55,6 @@ struct Digit {
     exponent: u32,
 }
 
-/// One step of the solver, which computes one or more signals from a constraint.
 #[derive(Clone, Debug)]
 enum Step {
     /// Solves the constraint for its one unknown signal. That signal occurs in `form` (0, 1 or 2
@@ -106,7 +102,6 @@ impl Solver {
     #[must_use]
     pub fn new(r1cs: &R1cs) -> Option<Solver> {
         let mut search = Search::new(r1cs);
-        // Signal 0 is the constant 1.
         for signal in [0].into_iter().chain(r1cs.inputs.clone()) {
             search.mark_known(signal as u32);
         }
@@ -161,7 +156,6 @@ impl Solver {
         (0..is_check.len()).filter(|constraint| is_check[*constraint]).collect()
     }
 
-    /// Computes the signals that one step determines, and writes them into `signals`.
     fn run_step(
         &self,
         step: &Step,
@@ -244,7 +238,6 @@ impl Solver {
     }
 }
 
-/// Sets the value of a signal. An index out of range is ignored.
 fn put(signals: &mut [Fr], signal: u32, value: Fr) {
     if let Some(index) = signals.get_mut(signal as usize) {
         *index = value;
@@ -260,7 +253,6 @@ fn quotient(product: Fr, factor: Fr, product_terms: &[Term]) -> Fr {
     factor.inverse().map_or_else(|| Fr::from(product_terms.is_empty()), |inverse| product * inverse)
 }
 
-/// The state of the search for an order in which the constraints determine all signals.
 struct Search<'a> {
     r1cs: &'a R1cs,
     kinds: Vec<Kind>,
@@ -287,8 +279,6 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    /// Prepares a search in which no signal is known yet. Finds each signal's `Kind`, and indexes
-    /// the constraints by the signals that occur in them.
     fn new(r1cs: &'a R1cs) -> Search<'a> {
         let all = || (0..r1cs.constraints()).map(|constraint| r1cs.constraint(constraint));
         let mut kinds = vec![Kind::Any; r1cs.signals];
@@ -338,7 +328,6 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Marks a signal as known, and queues the constraints that may now be solvable.
     fn mark_known(&mut self, signal: u32) {
         let index = signal as usize;
         if std::mem::replace(&mut self.is_known[index], true) {
@@ -360,7 +349,6 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Adds steps until no constraint determines another signal.
     fn run(&mut self) {
         loop {
             while let Some((constraint, may_divide)) = self
@@ -490,7 +478,7 @@ impl<'a> Search<'a> {
 /// bit or to a square root. Returns that signal and its kind.
 fn kind(r1cs: &R1cs, [a, b, c]: [&[Term]; 3]) -> Option<(u32, Kind)> {
     let factor = |term: &Term| r1cs.factors.get(term.factor as usize).copied();
-    // Parses a form m x + k into (x, m, k). Signal 0 is the constant 1.
+    // Parses a form m x + k into (x, m, k).
     let split = |terms: &[Term]| match terms {
         [x] if x.signal != 0 => Some((x.signal, factor(x)?, Fr::ZERO)),
         [one, x] if one.signal == 0 => Some((x.signal, factor(x)?, factor(one)?)),

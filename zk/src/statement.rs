@@ -1,5 +1,4 @@
-//! A claim that is ready to be proven. `Step::statement` and `Join::statement` create it, and a
-//! prover turns it into the proof of a triangle.
+//! A claim that is ready to be proven.
 
 use crate::inputs::Inputs;
 use crate::prover::{ProveError, Prover, compressed};

@@ -1,7 +1,4 @@
-//! The errors of checking a `Step` or a `Join` before it is proven.
-//!
-//! A `Step` advances a triangle's proof from its shards' *old* headers to *new* ones. An *update*
-//! is one shard's new header with its signatures.
+//! The errors of checking a [`Step`](crate::Step) or a [`Join`](crate::Join) before it is proven.
 
 use crate::inputs::InputError;
 use smt_types::ShardAddress;

@@ -1,18 +1,18 @@
 //! Prepares the inputs of the circuit `Step` (`circuits/lib/step.circom`) for a prover, and repeats
-//! the circuit's checks *natively*, that is, in plain Rust.
+//! the circuit's checks natively in Rust.
 //!
 //! `Step` advances the proof of a triangle from its shards' old headers to new ones. It proves
 //! that:
 //!
-//! 1. The old headers are the result of a proven `Step` with the same *origin*, the Merkle root
-//!    over the triangle's headers at genesis. In the first step, they are those genesis headers.
+//! 1. The old headers are the result of a proven `Step` whose [`Claim`] has the same origin. In the
+//!    first step, they are the genesis headers.
 //! 2. Each shard either keeps its old header, or has a new header with a higher epoch. A new header
 //!    is signed by a quorum of the committee that the old header names as the next.
-//! 3. The claim's root and sums are those of the new headers. If the claim is marked as *balanced*,
-//!    no part of the triangle has received more money from a sibling than that sibling has sent.
+//! 3. The claim's root and sums are those of the new headers. If the claim is balanced, no part of
+//!    the triangle has received more money from a sibling than that sibling has sent.
 //!
-//! A step can skip epochs. But it cannot skip a committee's last header, the *closing header*,
-//! because only that header names the succeeding committee.
+//! A step can skip epochs. But it cannot skip a committee's closing header, because only that last
+//! header names the succeeding committee.
 //!
 //! The circuit does not compare the origin and the money with genesis, so the verifier must do
 //! that.
@@ -106,8 +106,8 @@ impl Step {
     }
 
     /// Returns the inputs of the template `StepBody`. These are all inputs of `Step` except the
-    /// *hints*, the precomputed values with which the circuit verifies the previous proof. This
-    /// function checks nothing, so the circuit may reject the inputs.
+    /// [hints](crate::verifier) for verifying the previous proof. This function checks nothing, so
+    /// the circuit may reject the inputs.
     ///
     /// # Errors
     /// [`InputError`] if a point or a scalar is invalid, or if a signer is not in its committee.
@@ -127,15 +127,14 @@ impl Step {
         inputs.put_number("oldest", claim.oldest_us);
 
         // The circuit has a fixed number of shards, 3^span, so pad a smaller network with
-        // placeholders. A *leaf* holds the fields of a header that the circuit sees.
+        // placeholders.
         let shards = self.old.iter().map(|old| (old.leaf(), self.update(old.shard)));
         let padded = shards.chain(std::iter::repeat((Leaf::padding(), None)));
         // A shard without an update gets placeholder keys and signatures, which are not verified.
         let unsigned = inputs::no_signers(keys.tiling().replicas())?;
         for (old, update) in padded.take(ShardAddress::count(keys.tiling().span()) as usize) {
             let new = update.map_or_else(|| old.clone(), |update| update.header.leaf());
-            // The *flows* are the sums of money exchanged with other shards. The circuit gets the
-            // new ones in full, and hashes them itself.
+            // The circuit gets the new flows in full, and hashes them itself.
             let [new_fields @ .., _hash_of_flows] = new.fields();
             inputs.put_number("fresh", update.is_some());
             inputs.put_number("address", old.address);
@@ -176,9 +175,6 @@ impl Update {
         }
     }
 
-    /// Checks that this header may follow `old`, the same shard's old header. It must belong to the
-    /// same network, have a higher epoch, and be signed by a quorum of the committee that `old`
-    /// names as the next. That committee must have the size for which the circuit was built.
     fn check(&self, old: &SnapshotHeader, tiling: Tiling) -> Result<(), StatementError> {
         let Update { header, committee, .. } = self;
         let is_named =
@@ -195,8 +191,6 @@ impl Update {
         if self.has_quorum() { Ok(()) } else { Err(StatementError::Quorum(old.shard)) }
     }
 
-    /// Returns whether there is exactly a quorum of signatures, all valid and from distinct
-    /// replicas.
     fn has_quorum(&self) -> bool {
         let Update { header, signatures, committee } = self;
         let message = header.poseidon();
@@ -211,7 +205,6 @@ impl Update {
             && signatures.iter().all(is_valid)
     }
 
-    /// Returns the circuit's inputs for this header's committee and signatures.
     fn signers(&self) -> Result<Inputs, InputError> {
         let mut inputs = inputs::committee(&self.committee)?;
         inputs.extend(inputs::signers(&self.committee, &self.signatures)?);

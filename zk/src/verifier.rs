@@ -4,16 +4,15 @@
 //!
 //! The circuits work in the scalar field Fr, but the curve's coordinates are in the base field Fp,
 //! whose arithmetic is expensive to emulate. So the prover supplies the intermediate results as
-//! extra inputs, called *hints*, and the circuit only checks them. Soundness does not depend on
-//! this code, because the circuit rejects a wrong hint.
+//! extra inputs, called hints, and the circuit only checks them. Soundness does not depend on this
+//! code, because the circuit rejects a wrong hint.
 //!
-//! An element of Fp is passed as a *word*, an integer below 2^254. A *relation* is a formula over
-//! words that must be 0 mod p, such as a b - c for a product c. In this module, a *claim* is a list
-//! of words with their relations.
+//! An element of Fp is passed as a [`Word`], and each part of the circuit checks an [`Assertion`]
+//! about such words.
 //!
 //! Each formula is written once, for any [`Ring`]:
 //!
-//! - Over Fp, it tells whether a claim is true.
+//! - Over Fp, it tells whether an assertion is true.
 //! - Over [`Polynomial`], it gives the quotient by p, which the prover supplies as a hint.
 //! - Over [`Weight`], it gives the bounds with which the circuit rules out overflow.
 //!
@@ -52,7 +51,7 @@ mod word;
 pub use closing::{Closing, Equation, Open, carry_bits};
 pub use comb::{Comb, comb_origin};
 pub use g1::G1Points;
-pub use relation::Claim;
+pub use relation::Assertion;
 pub use ring::{Polynomial, Ring, Weight};
 pub use transcript::Transcript;
 pub use twist::{Line, TwistLines};

@@ -1,5 +1,4 @@
-//! Runs the *witness program* that circom generates for a circuit. From the circuit's inputs, this
-//! program computes the witness: the values of all *signals*, the circuit's variables.
+//! Runs the program that circom generates for a circuit.
 //!
 //! The program is a WebAssembly module with version 2 of circom's interface. It runs in Node.js if
 //! that is installed and the program was loaded from a file. Otherwise it runs in an interpreter.
@@ -16,7 +15,7 @@ use smt_types::crypto::Field;
 use std::path::{Path, PathBuf};
 use wasmi::{Engine, Error, Instance, Linker, Module, Store, WasmParams, WasmResults};
 
-/// A witness program.
+/// A *witness program*, which computes all [signals](crate::R1cs) of a circuit from its inputs.
 #[derive(Debug)]
 pub struct WitnessProgram {
     engine: Engine,
@@ -70,7 +69,6 @@ struct Code(i32);
 /// The error code with which a witness program reports a failed assertion.
 const ASSERTION: i32 = 4;
 
-/// One run of the program in the interpreter.
 struct Run {
     store: Store<Code>,
     instance: Instance,
@@ -123,8 +121,6 @@ impl WitnessProgram {
         Ok(WitnessProgram { file: Some(file.to_owned()), ..WitnessProgram::read(bytes)? })
     }
 
-    /// Instantiates the program in the interpreter, with the imports that circom expects. The
-    /// exception handler records its code and traps, and the functions for printing do nothing.
     fn start(&self) -> Result<Run, WitnessError> {
         let mut linker = <Linker<Code>>::new(&self.engine);
         linker

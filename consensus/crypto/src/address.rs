@@ -1,13 +1,10 @@
 //! Addresses of accounts and of shards, their text forms, and the rule that assigns each account to
-//! a shard. Nodes and wallets both use this rule, so finding a shard needs no look-up.
-//!
-//! A shard's address is a string of trits (digits in base 3), such as `0.2.1`. This file calls such
-//! a string a *word*, and its length its *level*.
+//! a shard.
 //!
 //! An account's address is a number of 256 bits. Dividing it by 2²⁵⁶ gives a fraction between 0 and
 //! 1, whose digits in base 3 are the account's *key path*. So the first n trits have the value
-//! floor(address · 3ⁿ / 2²⁵⁶). A shard holds the accounts whose key paths begin with its word. For
-//! example, shard `0` holds the lowest third of all addresses.
+//! floor(address · 3ⁿ / 2²⁵⁶). A shard holds the accounts whose key paths begin with its
+//! [`ShardAddress`]. For example, shard `0` holds the lowest third of all addresses.
 //!
 //! The address of a shared object has a special form, so that the ledger can tell from the address
 //! alone that a program has to receive a payment. Looking the object up would not work, because a
@@ -169,8 +166,8 @@ impl Address {
         }
         let level = level.min(ShardAddress::MAX_LEVEL);
         let count = ShardAddress::count(level);
-        // Compute address · 3^level, 64 bits at a time from the low end. The final carry is the
-        // integer part of address · 3^level / 2²⁵⁶, which is the shard's index.
+        // Multiply by 3^level, 64 bits at a time. The final carry is the integer part of address ·
+        // 3^level / 2²⁵⁶, which is the shard's index.
         let mut carry = 0u128;
         for limb in self.0.as_chunks::<8>().0.iter().rev() {
             // This cannot overflow: count ≤ 3⁹ and carry < count, so the result is below 2^64 · 3⁹.
@@ -192,8 +189,8 @@ impl fmt::Debug for Address {
     }
 }
 
-/// The address of a shard or of a triangle of shards. It is a word of up to 9 trits, written like
-/// `0.2.1`. The empty word is written `root`.
+/// The address of a shard or of a triangle of shards. It is a *word* of up to 9 trits (digits in
+/// base 3), written like `0.2.1`, whose length is its *level*. The empty word is written `root`.
 ///
 /// Ordered by level, then as a number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize)]
@@ -224,8 +221,6 @@ impl ShardAddress {
     /// Returns the number of words of `level` trits, which is 3^level. A level above 9 counts as 9.
     #[must_use]
     pub const fn count(level: u8) -> u32 {
-        // Constants are used instead of `pow`, which would be one more operation that could
-        // overflow.
         match level {
             0 => 1,
             1 => 3,

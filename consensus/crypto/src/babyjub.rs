@@ -17,7 +17,7 @@
 //! only where a point is packed or unpacked, and where its x is hashed.
 //!
 //! Verification mostly uses the same few keys, those of the committees. So [`JubKeyCache`] keeps a
-//! table of precomputed multiples for each key, which the code calls a *comb*.
+//! table of precomputed multiples, a [`Comb`], for each key.
 //!
 //! Scalar multiplication does not run in constant time, whether by arkworks or with a comb. We
 //! accept this timing leak because only replicas sign with these keys, and only once per epoch.
@@ -42,20 +42,16 @@ use zeroize::Zeroize;
 /// in both directions use the same one.
 const SQRT_A: Base =
     MontFp!("7214280148105020021932206872019688659210616427216992810330019057549499971851");
-/// 1 / √168700.
 const SQRT_A_INVERSE: Base =
     MontFp!("2957874849018779266517920829765869116077630550401372566248359756137677864698");
 /// The coefficient d of the curve in arkworks' form, which is d / a.
 const D_OVER_A: Base =
     MontFp!("9706598848417545097372247223557719406784115219466060233080913168975159366771");
-/// The coordinates of the base point B₈, as circomlib defines them.
 const BASE8_X: Base =
     MontFp!("5299619240641551281634865583518297030282874472190772894086521144482721001553");
 const BASE8_Y: Base =
     MontFp!("16950150798460657717958625567821834550301663161624707787222815936182638968203");
 
-/// Lets `comb.rs` build combs for this curve. Each table look-up covers 6 bits of the scalar
-/// (`TEETH`), which lie 42 bits apart (`SPACING`).
 impl Point for EdwardsProjective {
     type TableEntry = EdwardsAffine;
     const TEETH: usize = 6;
@@ -77,21 +73,17 @@ const _: () = assert!(
     EdwardsProjective::TEETH * EdwardsProjective::SPACING >= Scalar::MODULUS_BIT_SIZE as usize
 );
 
-/// The precomputed multiples of the base point B₈.
 static BASE: LazyLock<Comb<EdwardsProjective>> = LazyLock::new(|| Comb::new(base8()));
 
-/// A point in circomlib's coordinates.
 struct Circom {
     x: Base,
     y: Base,
 }
 
-/// Returns the base point B₈ in arkworks' coordinates.
 fn base8() -> EdwardsProjective {
     EdwardsAffine::new_unchecked(BASE8_X * SQRT_A, BASE8_Y).into_group()
 }
 
-/// Converts a point from arkworks' coordinates to circomlib's.
 fn coordinates(point: &EdwardsAffine) -> Circom {
     Circom { x: point.x * SQRT_A_INVERSE, y: point.y }
 }
@@ -101,7 +93,6 @@ fn is_negative(x: &Base) -> bool {
     x.into_bigint() > Base::MODULUS_MINUS_ONE_DIV_TWO
 }
 
-/// Reads a 256-bit integer from little-endian bytes.
 fn little_endian(bytes: &[u8; 32]) -> BigInt<4> {
     let mut limbs = [0; 4];
     for (limb, chunk) in limbs.iter_mut().zip(bytes.as_chunks::<8>().0) {
@@ -110,7 +101,6 @@ fn little_endian(bytes: &[u8; 32]) -> BigInt<4> {
     BigInt::new(limbs)
 }
 
-/// Encodes a 256-bit integer as little-endian bytes.
 fn to_little_endian(number: &BigInt<4>) -> [u8; 32] {
     let mut bytes = [0; 32];
     for (chunk, limb) in bytes.as_chunks_mut::<8>().0.iter_mut().zip(number.0) {
@@ -164,7 +154,6 @@ fn unpack(packed: &[u8; 32]) -> Option<EdwardsAffine> {
 /// ever multiplies a point of order l.
 fn challenge(r: &EdwardsAffine, a: &EdwardsAffine, message: &Field) -> Scalar {
     let (r, a) = (coordinates(r), coordinates(a));
-    // `permute` is the Poseidon hash of elements in arkworks' form.
     let hash = permute(&[r.x, r.y, a.x, a.y, message.to_ark()]);
     Scalar::from_le_bytes_mod_order(&to_little_endian(&hash.into_bigint()))
 }
@@ -176,23 +165,18 @@ struct Prepared {
 }
 
 impl Prepared {
-    /// Prepares `key`. Returns `None` if it is not a curve point or has small order, because no
-    /// signature is valid under such a key.
     fn new(key: &JubPublicKey) -> Option<Prepared> {
         let key = unpack(&key.0)?;
         let eight = key.into_group().double().double().double();
         (!eight.is_zero()).then(|| Prepared { key, eight: Comb::new(eight) })
     }
 
-    /// Returns whether the signature satisfies the equation in the module header, or `None` if the
-    /// signature is malformed.
     fn check(&self, message: &Field, signature: &JubSignature) -> Option<bool> {
         let r = unpack(signature.0.first_chunk()?)?;
         // `from_bigint` refuses S ≥ l. Without that check, S and S + l would both satisfy the
         // equation.
         let s = Scalar::from_bigint(little_endian(signature.0.last_chunk()?))?;
-        // `multiples` sums each comb's point times its scalar. So this checks S·B₈ − k·(8·A) = R,
-        // where k is the challenge.
+        // Check S·B₈ − k·(8·A) = R, where k is the challenge.
         let minus_k = -challenge(&r, &self.key, message);
         Some(
             multiples([(&BASE, scalar_bytes(s)), (&self.eight, scalar_bytes(minus_k))])
@@ -339,7 +323,6 @@ impl JubSecretKey {
     #[must_use]
     pub fn sign(&self, message: &Field) -> JubSignature {
         let nonce = hash_to_scalar(CONTEXT_JUB_NONCE, &[&self.seed, message.as_bytes()]);
-        // Compute R = nonce·B₈ with the base point's comb.
         let r = multiples([(&BASE, scalar_bytes(nonce))]).into_affine();
         // S = r + h·8·k satisfies the verification equation S·B₈ = R + h·(8·A), where r is the
         // nonce, h the challenge and k the secret scalar.

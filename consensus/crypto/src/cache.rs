@@ -1,15 +1,14 @@
 //! A bounded, thread-safe cache of values that are computed from 32 bytes, such as a public key or
-//! a digest. Signature verification uses it to avoid repeating work, such as decompressing a key.
+//! a digest.
 
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The content of one slot of the cache: a key with its value, or `None` if the slot is empty.
 type Entry<V> = Option<([u8; 32], V)>;
 
-/// A cache with a fixed number of slots, each with its own lock. The first bytes of a key choose two
-/// slots, so that few keys compete while the cache has room. If both are taken, a new key evicts the
-/// entry in the first.
+/// A cache with a fixed number of slots, each with its own lock. The first bytes of a key choose
+/// two slots, so that few keys compete while the cache has room. If both are taken, a new key
+/// evicts the entry in the first.
 ///
 /// A look-up compares the whole key, so an attacker cannot make the cache return another key's
 /// value. Flooding the cache only evicts entries, which is no worse than having no cache.
@@ -22,7 +21,6 @@ impl<V: Clone> Cache<V> {
         Cache(std::iter::repeat_with(Mutex::default).take(slots).collect())
     }
 
-    /// Locks the slots that `key` maps to, one at a time. A cache without slots yields nothing.
     fn slots(&self, key: &[u8; 32]) -> impl Iterator<Item = MutexGuard<'_, Entry<V>>> {
         key.as_chunks().0.iter().take(2).filter_map(|word| {
             let index = u64::from_le_bytes(*word).checked_rem(self.0.len() as u64)?;
@@ -33,7 +31,6 @@ impl<V: Clone> Cache<V> {
         })
     }
 
-    /// Locks the slot that holds `key`, if there is one.
     fn slot_of(&self, key: &[u8; 32]) -> Option<MutexGuard<'_, Entry<V>>> {
         self.slots(key).find(|slot| slot.as_ref().is_some_and(|(held, _)| held == key))
     }

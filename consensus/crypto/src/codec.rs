@@ -7,8 +7,9 @@
 //! accepted `b`.
 //!
 //! A length in untrusted bytes may be false, so memory must grow only as the data arrives. Borsh's
-//! own decoders for `Vec<u8>` and `String` allocate up to 1 MiB before they read anything. In a value
-//! that comes from another party, decode such fields with [`read_bytes`] and [`read_text`] instead.
+//! own decoders for `Vec<u8>` and `String` allocate up to 1 MiB before they read anything. In a
+//! value that comes from another party, decode such fields with [`read_bytes`] and [`read_text`]
+//! instead.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::{Error, ErrorKind, Read, Write};
@@ -80,8 +81,6 @@ impl Label {
     }
 }
 
-/// The error text with which a decoder reports a key of small order. `from_bytes` turns it into
-/// [`DecodeError::WeakKey`].
 pub(crate) const WEAK_KEY: &str = "weak_key";
 
 /// A value that has exactly one byte encoding.
@@ -216,7 +215,6 @@ pub fn read_list<R: Read, T>(
     Ok(items)
 }
 
-/// The most memory that [`read_bytes`] allocates before it has read any of a string's bytes.
 const FIRST_READ_BYTES: usize = 16 << 10;
 
 /// Decodes a byte string without trusting its length. The buffer starts at no more than 16 KiB and

@@ -6,26 +6,21 @@
 //! example, with 8 teeth that are 32 bits apart, one step handles the bits 0, 32, …, 224. A scalar
 //! of 256 bits then needs only 32 steps.
 //!
-//! Both signature schemes, `ed25519.rs` and `babyjub.rs`, use combs. The method does not run in
-//! constant time, so its timing can leak information about a secret scalar.
+//! The method does not run in constant time, so its timing can leak information about a secret
+//! scalar.
 #![expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
 
 use std::ops::Add;
 
-/// A curve point, in the representation that is used to accumulate sums.
 pub(super) trait Point: Copy + Add<Output = Self> {
-    /// The representation of a point in a comb's table.
     type TableEntry;
     /// The number of scalar bits that are looked up together.
     const TEETH: usize;
     /// The distance between two teeth, in bits. `TEETH * SPACING` must cover every bit of a scalar.
     const SPACING: usize;
 
-    /// Returns the neutral point.
     fn zero() -> Self;
-    /// Adds a point from a table to this point.
     fn plus(self, entry: &Self::TableEntry) -> Self;
-    /// Converts points to the representation that a table stores.
     fn to_table(points: Vec<Self>) -> Vec<Self::TableEntry>;
 }
 

@@ -10,9 +10,7 @@
 //! does not check that the bytes are a curve point, because that costs a square root (about 4 µs),
 //! which verification has to compute anyway.
 //!
-//! [`batch`] checks many signatures with one equation. [`lanes`] evaluates that equation eight
-//! points at a time on processors with AVX-512. [`KeyCache`] caches decompressed keys. `B` is the
-//! base point throughout.
+//! `B` is the base point throughout.
 
 mod batch;
 #[cfg(target_arch = "x86_64")]
@@ -65,7 +63,6 @@ const SMALL_ORDER_Y: [[u8; 32]; 7] = [
     ],
 ];
 
-/// Returns the number `byte` as 32 little-endian bytes.
 const fn first_byte(byte: u8) -> [u8; 32] {
     let mut bytes = [0; 32];
     bytes[0] = byte;
@@ -80,7 +77,6 @@ const fn below_two_to_255(first: u8) -> [u8; 32] {
     bytes
 }
 
-/// Returns whether `bytes` encode a point of small order, with either sign bit.
 fn is_small_order(bytes: &[u8; 32]) -> bool {
     let mut y = *bytes;
     if let Some(last) = y.last_mut() {
@@ -136,8 +132,6 @@ impl PublicKey {
         self.multiples().is_some_and(|key| self.verify_with(&key, &BASE, message, signature))
     }
 
-    /// Returns the multiples of a committee member's key, computing and caching them on first use.
-    /// Returns `None` if the key is not a curve point.
     fn multiples(&self) -> Option<Arc<Multiples>> {
         let members = || MEMBERS.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = members().get(self) {
@@ -162,8 +156,6 @@ impl PublicKey {
         signature: &Signature,
     ) -> bool {
         let Some((minus_k, s, r)) = self.equation(message, signature) else { return false };
-        // Both kinds of table compute S·B − k·A. `is_small_fixed` also compares that sum with R, as
-        // `matches_nonce` does.
         match (key, base) {
             (Multiples::Comb(key), Multiples::Comb(base)) => {
                 matches_nonce(multiples([(key, minus_k.to_bytes()), (base, s.to_bytes())]), r)
@@ -220,8 +212,6 @@ impl fmt::Display for PublicKey {
     }
 }
 
-/// Lets `comb.rs` precompute multiples of points by Lim and Lee's comb method. Each table look-up
-/// covers 8 bits of the scalar (`TEETH`), which lie 32 bits apart (`SPACING`).
 impl Point for EdwardsPoint {
     type TableEntry = EdwardsPoint;
     const TEETH: usize = 8;
@@ -250,9 +240,7 @@ fn matches_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
         .is_some_and(|nonce| (sum - nonce).mul_by_cofactor().is_identity())
 }
 
-/// Precomputed multiples of a point that is used repeatedly.
 enum Multiples {
-    /// A table that works on any processor.
     Comb(Comb<EdwardsPoint>),
     /// A faster table for processors with AVX-512 IFMA, the 52-bit multiply-add instructions.
     #[cfg(target_arch = "x86_64")]
@@ -260,10 +248,8 @@ enum Multiples {
 }
 
 impl Multiples {
-    /// Precomputes the multiples of `point` in the form that is fastest on this processor.
     fn new(point: EdwardsPoint) -> Multiples {
         #[cfg(target_arch = "x86_64")]
-        // `lanes::table` returns `None` on a processor without IFMA.
         if let Some(table) = lanes::table(point) {
             return Multiples::Lanes(table);
         }
@@ -271,14 +257,12 @@ impl Multiples {
     }
 }
 
-/// The precomputed multiples of the base point.
 static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::new(ED25519_BASEPOINT_POINT));
 
 /// The precomputed multiples of committee members' keys. A [`Cache`] would not do, because
 /// colliding keys would keep evicting each other, and recomputing the multiples takes milliseconds.
 static MEMBERS: Mutex<BTreeMap<PublicKey, Arc<Multiples>>> = Mutex::new(BTreeMap::new());
 
-/// The maximum number of keys in [`MEMBERS`].
 const MEMBERS_MAX: usize = 1024;
 
 /// A bounded cache of decompressed keys, about 220 bytes each. It saves 4 of the 37 µs of a single
@@ -293,8 +277,6 @@ impl KeyCache {
         KeyCache(Cache::new(keys))
     }
 
-    /// Returns the decompressed `key`, from the cache if possible, or `None` if it is not a curve
-    /// point.
     fn point(&self, key: &PublicKey) -> Option<EdwardsPoint> {
         self.0.get(&key.0, || key.decompress())
     }
@@ -306,7 +288,6 @@ impl KeyCache {
 pub struct Signature(pub [u8; 64]);
 
 impl Signature {
-    /// Splits the signature into R and S.
     fn halves(&self) -> ([u8; 32], [u8; 32]) {
         let mut halves = [[0; 32]; 2];
         halves.as_flattened_mut().copy_from_slice(&self.0);
@@ -420,8 +401,6 @@ pub fn has_lanes() -> bool {
     false
 }
 
-/// The size of the groups in which [`verify_each`] searches a failed batch for its invalid
-/// signatures.
 const GROUP: usize = 32;
 
 /// Returns whether each signature is valid, in order.
@@ -441,8 +420,6 @@ pub fn verify_each_cached(items: &[Item], cache: &KeyCache) -> Vec<bool> {
     find_valid(items, |items| verify_batch_cached(items, cache))
 }
 
-/// Returns whether each signature is valid, by checking the whole batch, then groups, then single
-/// items. `all_valid` verifies a batch of any size, even of a single signature.
 fn find_valid(items: &[Item], all_valid: impl Fn(&[Item]) -> bool) -> Vec<bool> {
     if all_valid(items) {
         return vec![true; items.len()];

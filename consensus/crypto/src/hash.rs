@@ -2,8 +2,9 @@
 //! hash domains.
 //!
 //! Two records of different kinds could have the same bytes, but must never have the same hash. So
-//! each kind has its own *domain*, which is a context string for BLAKE3's derive-key mode. The trie
-//! does not use these domains: it hashes nodes of 128 bytes with tags of its own (see `smt-trie`).
+//! each kind has its own [`Domain`], which is a context string for BLAKE3's derive-key mode. The
+//! trie does not use these domains: it hashes nodes of 128 bytes with tags of its own (see
+//! `smt-trie`).
 
 use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -44,7 +45,6 @@ pub(crate) use map_key;
 
 map_key!(Digest);
 
-/// Reads 32 bytes as two big-endian numbers, for `map_key!`.
 #[inline]
 pub(crate) fn halves(bytes: &[u8; 32]) -> (u128, u128) {
     let half = |bytes: Option<&[u8; 16]>| bytes.map_or(0, |bytes| u128::from_be_bytes(*bytes));
@@ -92,7 +92,6 @@ impl fmt::Display for Digest {
     }
 }
 
-/// Defines the enum `Domain` from a list of variants and their context strings.
 macro_rules! domains {
     ($($(#[$doc:meta])* $name:ident = $context:literal;)*) => {
         /// The kind of data that is hashed. The context strings are part of the protocol, so
@@ -235,8 +234,8 @@ pub fn hash(domain: Domain, bytes: &[u8]) -> Digest {
 #[must_use]
 #[inline]
 pub fn hasher(domain: Domain) -> blake3::Hasher {
-    // Cache the context keys. Deriving one costs two compressions, and processing a payment hashes
-    // many short strings in a few domains.
+    // Deriving a context key costs two compressions, and processing a payment hashes many short
+    // strings in a few domains.
     static KEYS: LazyLock<Vec<ContextKey>> = LazyLock::new(|| {
         Domain::ALL.iter().map(|domain| hash_derive_key_context(domain.context())).collect()
     });

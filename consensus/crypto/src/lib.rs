@@ -37,13 +37,9 @@ pub use ed25519::{
 pub use hash::{Digest, Domain};
 pub use poseidon::{Field, poseidon, poseidon_many};
 
-/// The BLAKE3 context that derives a replacement for an ed25519 seed whose key has small order.
 const CONTEXT_RESEED: &str = "smt 2026-11-20 ed25519 seed after a weak one";
-/// The BLAKE3 context that derives the coefficients of a batch check from the batch's signatures.
 const CONTEXT_BATCH_CHECK: &str = "smt 2026-11-20 ed25519 batch check";
-/// The BLAKE3 context that derives a BabyJubJub secret scalar from a 32-byte seed.
 const CONTEXT_JUB_SCALAR: &str = "smt 2026-11-20 babyjubjub secret scalar";
-/// The BLAKE3 context that derives a BabyJubJub signing nonce from the seed and the message.
 const CONTEXT_JUB_NONCE: &str = "smt 2026-11-20 babyjubjub nonce";
 
 /// All BLAKE3 contexts that are not in [`Domain`]. None of them hashes a record of the protocol.

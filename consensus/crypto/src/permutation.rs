@@ -1,8 +1,8 @@
-//! The permutation inside the Poseidon hash. `poseidon.rs` is its only user.
+//! The permutation inside the Poseidon hash.
 //!
-//! The state is a vector of t field elements, where t is called the *width*. Each round adds
-//! constants to the state, raises elements to the fifth power, and multiplies the state by a t × t
-//! matrix. A *full* round raises all elements, and a *partial* round only the first.
+//! The state is a vector of t field elements, where t is its width. Each round adds constants to
+//! the state, raises elements to the fifth power, and multiplies the state by a t × t matrix. A
+//! full round raises all elements, and a partial round only the first.
 //!
 //! Most rounds are partial, and most of their cost is the matrix product. But a step that involves
 //! only the other elements gives the same result before or after the first element is raised. So
@@ -28,7 +28,6 @@ use ark_ff::{
 };
 use std::iter::zip;
 
-/// A matrix, as a list of its rows.
 type Matrix = Vec<Vec<Fr>>;
 
 /// The number of full rounds. Half of them come before the partial rounds, and half after.
@@ -46,7 +45,6 @@ const ELEMENT_BYTES: usize = 32;
 
 /// The permutation for one state width, with its precomputed constants and matrices.
 pub(super) struct Permutation {
-    /// Constants of the full rounds before and after the partial ones.
     full: [Matrix; 2],
     partial: Vec<Partial>,
     /// The matrix of all full rounds, except for the round that uses `bridge`.
@@ -56,9 +54,7 @@ pub(super) struct Permutation {
     bridge: Matrix,
 }
 
-/// A partial round.
 struct Partial {
-    /// The round constant of the first element.
     constant: Fr,
     /// The first row of the sparse matrix: n₀₀, then v.
     row: Vec<Fr>,
@@ -129,8 +125,6 @@ impl Permutation {
     }
 }
 
-/// Reads the constants of each round and the matrix. Returns `None` unless there are 1 to 12
-/// inputs.
 fn parameters(inputs: usize) -> Option<(Matrix, Matrix)> {
     let rounds = FULL_ROUNDS + *PARTIAL_ROUNDS.get(inputs.checked_sub(1)?)?;
     let width = inputs + 1;
@@ -146,8 +140,6 @@ fn parameters(inputs: usize) -> Option<(Matrix, Matrix)> {
     Some((constants, matrix))
 }
 
-/// Runs a full round: adds the constants, raises every element to the fifth power, and multiplies
-/// by `matrix`.
 fn full_round(mut state: Vec<Fr>, constants: &[Fr], matrix: &Matrix) -> Vec<Fr> {
     for (element, constant) in zip(&mut state, constants) {
         *element = fifth(*element + constant);
@@ -216,7 +208,6 @@ fn add_at(to: &mut [u64; 8], at: usize, other: &[u64]) {
     }
 }
 
-/// Adds the vector `other` to `to`, element by element.
 fn add(to: &mut [Fr], other: &[Fr]) {
     for (to, other) in zip(to, other) {
         *to += other;

@@ -162,7 +162,6 @@ impl fmt::Debug for Field {
     }
 }
 
-/// The permutations for 1 to 12 inputs, each made when it is first needed.
 static PERMUTATIONS: [OnceLock<Option<Permutation>>; MAX_INPUTS] =
     [const { OnceLock::new() }; MAX_INPUTS];
 
@@ -208,7 +207,6 @@ pub fn poseidon_many(inputs: &[Field]) -> Field {
     Field::from_ark(&state)
 }
 
-/// The number of list elements that `poseidon_many` hashes in one step, together with the state.
 const CHUNK: usize = 11;
 
 /// Computes Poseidon of `elements` in arkworks' form. Panics unless there are 1 to 12, which all

@@ -1,21 +1,16 @@
-//! The state machine by which one replica takes part in the global cut. The node's hierarchy task
-//! feeds it messages and timer ticks, and carries out the effects that it returns.
+//! The state machine by which one replica takes part in the global cut.
 //!
-//! In each round the replica *folds* every triangle that contains it: it combines the summaries of
-//! the triangle's three *parts* (shards or smaller triangles) into one. It signs and publishes the
-//! result, and requests parts that are missing. If a part stays silent, an older summary of that
-//! part is used as a *stand-in*.
+//! In each round the replica [folds](Summary::fold) every triangle that contains it. If a part
+//! stays silent, an older summary of that part is used as a *stand-in*.
 //!
-//! A signed summary is a *claim*. A summary is *settled* if replicas in two different seats
-//! claim it, and no other such summary has as many claims. To save messages, a triangle's replicas
-//! publish in *waves* of growing size, and stop once the summary is settled.
+//! To save messages, a triangle's replicas publish in *waves* of growing size, and stop once the
+//! summary is [settled](crate::attestations).
 //!
-//! The *level* of a shard or triangle is the number of trits in its address. So the top triangle,
-//! the *root*, has level 0, and shards have the highest level. Rounds are numbered by the clock:
-//! round n ends at n times the length of a round, and is folded after that. A variable named
-//! `number` is a round's number, and all times are in microseconds.
+//! The top triangle, the root, has level 0, and shards have the highest level. Rounds are numbered
+//! by the clock: round n ends at n times the length of a round, and is folded after that. A
+//! variable named `number` is a round's number, and all times are in microseconds.
 
-use crate::claims::{Claims, Settled, summary_of};
+use crate::attestations::{Attestations, Settled, summary_of};
 use crate::message::{Message, Verified};
 use crate::summary::{SignedSummary, Summary, is_in};
 use crate::triangle::{RoundHeaders, TriangleHeaders};
@@ -104,28 +99,22 @@ impl Params {
     }
 }
 
-/// What is known of one round.
 #[derive(Debug, Default)]
 struct Round {
-    /// The claims about the triangles that contain this replica, and about their siblings.
-    claims: BTreeMap<ShardAddress, Claims>,
-    /// The triangles that this replica has folded, by their level. 0 is the root.
+    attestations: BTreeMap<ShardAddress, Attestations>,
+    /// The triangles that this replica has folded, by their level.
     folded: BTreeMap<u8, Folded>,
     /// For each missing part, the time of the next request and the number of requests so far.
     asked: BTreeMap<ShardAddress, (u64, u8)>,
-    /// The time at which this round must be processed again. It is reset to 0 when new data
-    /// arrives.
+    /// When this round must be processed again. New data resets it to 0.
     wake_us: u64,
 }
 
-/// The result of folding one triangle in one round, and the schedule for publishing it.
 #[derive(Debug)]
 struct Folded {
-    /// The summaries of the triangle's three parts.
     parts: Vec<Summary>,
-    /// The summary of the whole triangle.
     whole: Summary,
-    /// The time of this replica's wave, which is the earliest time at which it publishes.
+    /// The time of this replica's wave.
     due: u64,
     /// The time at which this replica will publish the summary, or `None` while the summary is
     /// settled. It can be later than `due` if the summary was settled and no longer is.
@@ -134,12 +123,11 @@ struct Folded {
 
 /// What this replica knows about one of a triangle's three parts in a round.
 enum Part {
-    /// The part's summary for this round.
     Known(Summary),
     /// A summary that is used because a better summary may never arrive. It is either outdated, or
-    /// *disputed*: settled, but contradicted by the most recent claim or with its `open` in doubt.
+    /// *disputed*: settled, but contradicted by the most recent attestation or with its `open` in
+    /// doubt.
     StandIn(Summary),
-    /// No usable summary is known yet, so the triangle cannot be folded.
     Missing,
 }
 
@@ -154,17 +142,14 @@ pub struct Hierarchy {
     /// The source of pseudo-random choices. Its seed is fixed, so all replicas compute the same
     /// order of publishing.
     hasher: FixedState,
-    /// The recent headers of this replica's shard and of its two siblings.
     headers: TriangleHeaders,
     rounds: BTreeMap<u64, Round>,
-    /// The agreeing claims for the newest settled summary of each triangle.
     newest: BTreeMap<ShardAddress, Settled>,
     /// The summaries at genesis of the sibling triangles at each level. They are the stand-ins for
     /// siblings that have no settled summary yet.
     genesis: BTreeMap<ShardAddress, Summary>,
     /// The first round that this replica takes part in.
     first: u64,
-    /// The time at which the next tick is due.
     wake: u64,
 }
 
@@ -227,8 +212,6 @@ impl Hierarchy {
             self.on_message(now, from, message.into_inner(), out);
         }
         let current = self.round_at(now);
-        // Drop the rounds that are too old, and check that each one's global cut adds up to the
-        // genesis supply.
         let kept = self.rounds.split_off(&self.oldest(now));
         for (number, round) in std::mem::replace(&mut self.rounds, kept) {
             if let Some(total) = round.folded.get(&0).map(|root| root.whole.total()) {
@@ -239,8 +222,8 @@ impl Hierarchy {
                 ));
             }
         }
-        // Process the rounds that are due. Meanwhile, `self.wake` collects the earliest time at
-        // which the round in progress needs another tick.
+        // While the due rounds are processed, `self.wake` collects the earliest time at which the
+        // round in progress needs another tick.
         let mut wake = self.end_of(current.saturating_add(1));
         for number in self.oldest(now)..=current {
             if self.rounds.entry(number).or_default().wake_us <= now {
@@ -253,12 +236,10 @@ impl Hierarchy {
         self.wake = wake;
     }
 
-    /// Returns the number of the newest round that has ended by `now`.
     fn round_at(&self, now: u64) -> u64 {
         now.checked_div(self.params.round_us).unwrap_or(0)
     }
 
-    /// Returns the number of the oldest round that is still processed at `now`.
     fn oldest(&self, now: u64) -> u64 {
         self.round_at(now).saturating_sub(ROUNDS_MAX).max(self.first)
     }
@@ -268,26 +249,19 @@ impl Hierarchy {
         number.saturating_mul(self.params.round_us)
     }
 
-    /// Ensures that the round in progress is processed again no later than `time`.
     fn wake_at(&mut self, time: u64) {
         self.wake = self.wake.min(time);
     }
 
-    // Handling of incoming messages.
-
-    /// Stores the header or the claims in a message, or answers a request (`Ask`).
-    ///
-    /// A request about a shard is answered with the shard's headers. A request about a triangle is
-    /// answered with the claims that settle the requested round, or else the newest settled round.
+    /// Stores the header or the attestations in a message, or answers a [`Message::Ask`].
     fn on_message(&mut self, now: u64, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         match message {
             Message::Header(certified) => {
-                // `insert` returns whether it has stored a new header, which can affect any round.
                 if self.headers.insert(now, *certified) {
                     self.rounds.values_mut().for_each(|round| round.wake_us = 0);
                 }
             }
-            Message::Summary(signed) => self.on_claim(now, *signed),
+            Message::Summary(signed) => self.on_attestation(now, *signed),
             Message::Settled(settled) => {
                 let Some((triangle, round)) =
                     summary_of(&settled).map(|summary| (summary.triangle, summary.round))
@@ -295,7 +269,10 @@ impl Hierarchy {
                     return;
                 };
                 if round >= self.oldest(now) {
-                    settled.into_inner().into_iter().for_each(|signed| self.on_claim(now, signed));
+                    settled
+                        .into_inner()
+                        .into_iter()
+                        .for_each(|signed| self.on_attestation(now, signed));
                 } else if self.tracks_triangle(&triangle)
                     && self.newest(&triangle).is_none_or(|known| known.round < round)
                 {
@@ -318,48 +295,44 @@ impl Hierarchy {
                 );
             }
             Message::Ask(address, number) => {
-                let claimed = self
+                let attested = self
                     .rounds
                     .get(&number)
-                    .and_then(|round| round.claims.get(&address)?.settled());
-                let settled = claimed.or_else(|| self.newest.get(&address).cloned());
+                    .and_then(|round| round.attestations.get(&address)?.settled());
+                let settled = attested.or_else(|| self.newest.get(&address).cloned());
                 out.extend(settled.map(|settled| Effect::Send(from, Message::Settled(settled))));
             }
         }
     }
 
-    /// Returns whether this replica collects claims about `triangle`. It does so if the parent of
-    /// `triangle` contains this replica, unless `triangle` is a single shard.
     fn tracks_triangle(&self, triangle: &ShardAddress) -> bool {
         triangle.level() < self.me.shard.level()
             && triangle.parent().is_some_and(|parent| is_in(&self.me.shard, &parent))
     }
 
-    /// Returns the newest settled summary of a triangle.
     fn newest(&self, triangle: &ShardAddress) -> Option<&Summary> {
         summary_of(self.newest.get(triangle)?)
     }
 
-    /// Records a replica's claim about a triangle, if this replica tracks that triangle and round.
-    fn on_claim(&mut self, now: u64, signed: SignedSummary) {
+    fn on_attestation(&mut self, now: u64, signed: SignedSummary) {
         let Summary { triangle, round: number, .. } = signed.summary;
         let is_kept = number >= self.oldest(now) && number <= self.round_at(now).saturating_add(1);
         if is_kept && self.tracks_triangle(&triangle) {
             // The oldest round is about to close, so honest replicas would have no time to outvote
-            // a false claim. Ignore claims that contradict its settled summary.
+            // a false attestation. Ignore attestations that contradict its settled summary.
             let is_closing = number == self.oldest(now) && number > self.first;
             let round = self.rounds.entry(number).or_default();
-            let claims = round.claims.entry(triangle).or_default();
+            let attestations = round.attestations.entry(triangle).or_default();
             if is_closing
-                && claims.summary().is_some_and(|settled| !settled.is_same_state(&signed.summary))
+                && attestations
+                    .summary()
+                    .is_some_and(|settled| !settled.is_same_state(&signed.summary))
             {
                 return;
             }
             round.wake_us = 0;
-            // `take` adds the claim. It returns `false` for a duplicate, or if the signer has
-            // already made two claims.
-            if claims.take(signed)
-                && let Some(settled) = claims.settled()
+            if attestations.take(signed)
+                && let Some(settled) = attestations.settled()
                 && self.newest(&triangle).is_none_or(|known| known.round <= number)
             {
                 self.newest.insert(triangle, settled);
@@ -367,14 +340,11 @@ impl Hierarchy {
         }
     }
 
-    // Processing of a round.
-
-    /// Folds the triangles of round `number` from the bottom up, as far as their parts are known.
-    /// Publishes the results and requests missing parts.
+    /// Folds the triangles of round `number` from the bottom up, publishes the results and requests
+    /// missing parts.
     fn advance_round(&mut self, now: u64, number: u64, out: &mut Vec<Effect>) {
         let mut triangle = self.me.shard;
         if triangle.level() == 0 {
-            // A network of one shard: its header is the root.
             if let Part::Known(whole) | Part::StandIn(whole) = self.part(now, number, &triangle) {
                 self.record_fold(now, number, whole, Vec::new(), out);
             }
@@ -395,7 +365,6 @@ impl Hierarchy {
             let known =
                 self.rounds.get(&number).and_then(|round| round.folded.get(&parent.level()));
             if known.is_none_or(|known| known.parts != parts) {
-                // If a part is missing, neither this triangle nor those above it can be folded.
                 let Ok(parts) = <[Summary; 3]>::try_from(parts) else { return };
                 let Some(whole) = Summary::fold(number, &parts) else { return };
                 self.record_fold(now, number, whole, parts.into(), out);
@@ -405,15 +374,16 @@ impl Hierarchy {
         }
     }
 
-    /// Returns what is known about the shard or triangle at `address` in round `number`. A silent
-    /// part counts as missing until a timeout, after which its last known summary is the stand-in.
+    /// Returns what is known about a part. A silent part counts as missing until a timeout, after
+    /// which its last known summary is the stand-in.
     fn part(&mut self, now: u64, number: u64, address: &ShardAddress) -> Part {
         let end = self.end_of(number);
         let height = self.me.shard.level().saturating_sub(address.level());
         let is_shard = height == 0;
         let round = self.rounds.get(&number);
         if !is_shard && is_in(&self.me.shard, address) {
-            // This replica folds the triangles that contain it, so it needs no claims about them.
+            // This replica folds the triangles that contain it, so it needs no attestations about
+            // them.
             let own = round.and_then(|round| round.folded.get(&address.level()));
             return own.map_or(Part::Missing, |own| Part::Known(own.whole.clone()));
         }
@@ -438,10 +408,10 @@ impl Hierarchy {
             let Some(since_us) = headers.silent_since_us() else { return Part::Known(summary) };
             (Some(summary), self.round_at(since_us))
         } else {
-            if let Some(claims) = round.and_then(|round| round.claims.get(address))
-                && let Some(summary) = claims.summary().cloned()
+            if let Some(attestations) = round.and_then(|round| round.attestations.get(address))
+                && let Some(summary) = attestations.summary().cloned()
             {
-                return if claims.is_disputed() {
+                return if attestations.is_disputed() {
                     Part::StandIn(summary)
                 } else {
                     Part::Known(summary)
@@ -469,8 +439,6 @@ impl Hierarchy {
         stand_in.map_or(Part::Missing, Part::StandIn)
     }
 
-    /// Records a newly folded summary, reports it, and schedules its publication. Does nothing if
-    /// the summary and its parts are unchanged.
     fn record_fold(
         &mut self,
         now: u64,
@@ -487,8 +455,7 @@ impl Hierarchy {
         out.push(Effect::Folded(Box::new((whole.clone(), parts.clone()))));
         let level = whole.triangle.level();
         let (due, turn) = match known.filter(|known| known.whole.is_same_state(&whole)) {
-            // The summary is the same apart from `open`, its count of parts that may have newer
-            // headers. That is no reason to publish again.
+            // A change of `open` alone is no reason to publish again.
             Some(known) => (known.due, known.turn),
             None => {
                 let wave = self.wave(&whole.triangle, number);
@@ -503,7 +470,6 @@ impl Hierarchy {
         self.rounds.entry(number).or_default().folded.insert(level, folded);
     }
 
-    /// Returns the wave in which this replica publishes a triangle's summary. The first wave is 0.
     fn wave(&self, triangle: &ShardAddress, number: u64) -> u64 {
         let before = self.rank(triangle, number).unwrap_or(0);
         u64::from((before / FIRST_WAVE_SIZE).saturating_add(1).ilog2())
@@ -512,7 +478,7 @@ impl Hierarchy {
     /// Returns how many of a triangle's replicas come before this one in the order of publishing.
     ///
     /// The shards take turns, beginning with a pseudo-random one. So do the seats, and each shard
-    /// begins with the next one, because a summary needs the claims of two seats.
+    /// begins with the next one, because a summary needs the attestations of two seats.
     fn rank(&self, triangle: &ShardAddress, number: u64) -> Option<u64> {
         let NodeId { shard, replica } = self.me;
         let turn = |of: &ShardAddress, place: u64, count: u64| {
@@ -548,14 +514,12 @@ impl Hierarchy {
         let spread = self.spread(number);
         let Some(round) = self.rounds.get_mut(&number) else { return };
         let Some(folded) = round.folded.get_mut(&triangle.level()) else { return };
-        let claims = round.claims.entry(*triangle).or_default();
-        if claims.summary().is_some_and(|summary| summary.is_same_state(&folded.whole))
-            && !claims.is_open_in_doubt()
+        let attestations = round.attestations.entry(*triangle).or_default();
+        if attestations.summary().is_some_and(|summary| summary.is_same_state(&folded.whole))
+            && !attestations.is_open_in_doubt()
         {
             folded.turn = None;
-        } else if claims.accepts(&self.me, &folded.whole) {
-            // `accepts` has checked that we have not signed this summary yet, and have not reached
-            // the limit of two claims per triangle and round.
+        } else if attestations.accepts(&self.me, &folded.whole) {
             let turn = *folded.turn.get_or_insert(folded.due.max(now.saturating_add(spread)));
             if now < turn {
                 return self.wake_at(turn);
@@ -563,19 +527,17 @@ impl Hierarchy {
             let signed =
                 SignedSummary::new(folded.whole.clone(), self.me, committee, self.signer.as_ref());
             out.push(Effect::Publish(above, Message::Summary(Box::new(signed.clone()))));
-            self.on_claim(now, signed);
+            self.on_attestation(now, signed);
         }
     }
 
-    /// Returns this replica's pseudo-random delay in a round, which keeps replicas from all
-    /// publishing an unsettled summary at once.
     fn spread(&self, number: u64) -> u64 {
         let random = self.hasher.hash_one((number, self.me.shard.index(), self.me.replica.0));
         random.checked_rem(self.params.spread_us).unwrap_or(0)
     }
 
     /// Requests the summary of the part at `address` from a connected replica, once the request is
-    /// due. Each attempt picks a replica at random, and there are at most `max_attempts` attempts.
+    /// due.
     fn request_part(
         &mut self,
         now: u64,
@@ -620,8 +582,7 @@ impl Hierarchy {
         );
     }
 
-    /// Picks a connected replica that may know the summary of the part at `address`. The candidates
-    /// are our partners in that part's parent triangle, and `random` selects among them.
+    /// Picks a partner that may know the summary of the part at `address`.
     fn partner(&self, address: &ShardAddress, random: u64) -> Option<NodeId> {
         let above = address.parent()?;
         let mut all = self.network.partners(self.me);
@@ -631,16 +592,13 @@ impl Hierarchy {
     }
 }
 
-/// Returns the summary of a triangle at genesis.
 fn at_genesis(network: &Network, triangle: ShardAddress) -> Option<Summary> {
     let headers = network.genesis_headers_in(triangle);
     Some(Summary {
         triangle,
         root: network.genesis_root(triangle)?,
         supply: headers.iter().map(|header| u128::from(header.supply.0)).sum(),
-        // No money has been exchanged with other triangles yet, so these totals are all zero.
         outside: SierpinskiClock::new(triangle.level()),
-        // The other fields are the same as in the first shard's summary for round 0.
         ..Summary::of(0, headers.first()?)
     })
 }

@@ -1,7 +1,6 @@
-//! The messages that replicas exchange to compute the global cut, and their verification. The node
-//! must verify each message here before the state machine in `fold.rs` accepts it.
+//! The messages that replicas exchange to compute the global cut, and their verification.
 
-use crate::claims::{Settled, signers_needed};
+use crate::attestations::{Settled, signers_needed};
 use crate::summary::SignedSummary;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::verify::{Gate, Refused};
@@ -13,10 +12,9 @@ use std::ops::Deref;
 /// A message about the hierarchy, which replicas exchange by gossip or directly.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Message {
-    /// A shard's header. It is gossiped on the topic of the shard's triangle.
+    /// A shard's header.
     Header(Box<CertifiedHeader>),
-    /// A replica's summary of a triangle that it is in. Gossiped on the topic of the triangle
-    /// above.
+    /// A replica's summary of a triangle that it is in.
     Summary(Box<SignedSummary>),
     /// Requests the state of the given shard or triangle in the round with the given number.
     ///
@@ -47,18 +45,15 @@ impl Deref for Verified {
     }
 }
 
-/// Verifies the form and the signatures of a message. `gate` is the replica's verifier of incoming
-/// messages, which has the roster of committees.
+/// Verifies the form and the signatures of a message.
 ///
 /// # Errors
 /// [`Refused`] if the message is malformed or is not validly signed.
 pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
     match &message {
-        // Check that a quorum of the shard's committee has signed the header.
         Message::Header(certified) => gate.certified(certified)?,
         Message::Summary(signed) => verify_summary(gate, signed)?,
         Message::Settled(settled) => {
-            // The summaries must agree and come from at least two seats, each listed once.
             let mut pairs = settled.iter().zip(settled.iter().skip(1));
             let are_equal = pairs.all(|(one, next)| one.summary.is_same_state(&next.summary));
             let signers: BTreeSet<_> = settled.iter().map(|signed| signed.by.replica).collect();
@@ -72,11 +67,7 @@ pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
     Ok(Verified(message))
 }
 
-/// Verifies that a summary is signed by a replica of the summarized triangle that still holds its
-/// seat.
 fn verify_summary(gate: &Gate, signed: &SignedSummary) -> Result<(), Refused> {
-    // The refusal is `Foreign` for a shard outside this network, `Unknown` for a committee that we
-    // do not know yet, and `Closed` for a signer whose seat has new keys.
     let known = gate.roster().of(signed.by.shard).ok_or(Refused::Foreign("summary"))?;
     let named = known.committees().rev().find(|committee| committee.digest() == signed.committee);
     let committee = named.ok_or(Refused::Unknown("summary"))?;

@@ -2,10 +2,7 @@
 //! summary of their parent triangle. Replicas exchange summaries so that they can compute the
 //! global cut, and check the money supply, without seeing every shard's header.
 //!
-//! A triangle's *level* is the number of trits in its address, so the top triangle has level 0.
-//!
-//! The *parts* of a triangle are the shards or smaller triangles in it. A part is *open* if it may
-//! have a newer header for the round than the header that the summary was made from.
+//! The parts of a triangle are the shards or smaller triangles in it.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::clock::{LevelEntry, SierpinskiClock};
@@ -45,8 +42,8 @@ pub struct Summary {
     pub epoch: Epoch,
     /// The latest timestamp among the triangle's headers.
     pub dense: DenseTime,
-    /// The number of parts that may have newer headers in this round. These are silent shards,
-    /// shards whose clock is ahead, and triangles for which no replica answered.
+    /// The number of *open* parts, which may have newer headers in this round. These are silent
+    /// shards, shards whose clock is ahead, and triangles for which no replica answered.
     pub open: u32,
 }
 
@@ -68,8 +65,9 @@ impl Summary {
         }
     }
 
-    /// Combines the summaries of three siblings into their parent's summary. A sibling's summary
-    /// from an earlier round is accepted in place of a current one, and counts as open.
+    /// *Folds* the summaries of three siblings: combines them into their parent's summary. A
+    /// sibling's summary from an earlier round is accepted in place of a current one, and counts as
+    /// open.
     ///
     /// Returns `None` unless `parts` are the three children of one triangle, in order, well formed
     /// and from no later round than `round`. Wrong sums never cause a failure, but show up in
@@ -91,7 +89,6 @@ impl Summary {
         let mut all = Summary {
             triangle,
             round,
-            // This is the Poseidon hash of the three roots.
             root: node_above(&[first.root, second.root, third.root]),
             supply: 0,
             in_flight: 0,
@@ -137,9 +134,7 @@ impl Summary {
         self.outside.levels.len() == usize::from(self.triangle.level())
     }
 
-    /// Returns the money that this triangle has sent to `sibling` and received from it.
     fn exchanged(&self, sibling: &Summary) -> Option<LevelEntry> {
-        // Each level of `outside` has totals for two other triangles. Find those of `sibling`.
         let (level, side) = SierpinskiClock::position(&self.triangle, &sibling.triangle)?;
         self.outside.levels.get(level)?.get(side).copied()
     }
@@ -204,7 +199,6 @@ impl SignedSummary {
         summary.is_well_formed()
             && is_in(&by.shard, &summary.triangle)
             && (committee.shard(), committee.digest()) == (by.shard, *named)
-            // This verifies the signature, in a way that is faster for committee members' keys.
             && checker.check_member(&keys.ed25519, &digest(), signature)
     }
 }

@@ -19,29 +19,25 @@ pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
 
 /// The accounts at a cut.
 ///
-/// Each account and its address form one *row* of a vector, and the hash table holds only positions
-/// in that vector. This saves memory: up to half of a hash table's buckets are empty, and an empty
-/// bucket then wastes only the size of a position.
+/// Each account and its address form one record of a vector, and the hash table holds only
+/// positions in that vector. This saves memory: up to half of a hash table's buckets are empty, and
+/// an empty bucket then wastes only the size of a position.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Accounts {
-    rows: Vec<(Address, Account)>,
+    records: Vec<(Address, Account)>,
     positions: HashTable<u32>,
     /// The hasher has a random seed in each process, so that an attacker cannot choose addresses
     /// that collide.
     hasher: RandomState,
 }
 
-#[allow(clippy::indexing_slicing, reason = "the table has exactly the positions of the rows")]
+#[allow(clippy::indexing_slicing, reason = "the table has exactly the positions of the records")]
 impl Accounts {
-    /// Builds the hash table over the given accounts.
-    ///
-    /// # Errors
-    /// Returns an address that occurs twice.
-    pub(crate) fn new(rows: Vec<(Address, Account)>) -> Result<Accounts, Address> {
-        let (positions, hasher) = (HashTable::with_capacity(rows.len()), RandomState::default());
-        let mut accounts = Accounts { rows, positions, hasher };
+    pub(crate) fn new(records: Vec<(Address, Account)>) -> Result<Accounts, Address> {
+        let (positions, hasher) = (HashTable::with_capacity(records.len()), RandomState::default());
+        let mut accounts = Accounts { records, positions, hasher };
         for position in 0..accounts.len() {
-            let (address, _) = accounts.rows[position];
+            let (address, _) = accounts.records[position];
             if accounts.find_or_add(&address, position).is_some() {
                 return Err(address);
             }
@@ -50,53 +46,52 @@ impl Accounts {
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.rows.len()
+        self.records.len()
     }
 
     /// Returns all accounts, in an order that differs between replicas.
     pub(crate) fn unordered(&self) -> &[(Address, Account)] {
-        &self.rows
+        &self.records
     }
 
-    /// Returns the account at `address`, if it exists.
     pub(crate) fn get(&self, address: &Address) -> Option<&Account> {
         let found = self
             .positions
-            .find(self.hasher.hash_one(address), |at| self.rows[*at as usize].0 == *address);
-        found.map(|at| &self.rows[*at as usize].1)
+            .find(self.hasher.hash_one(address), |at| self.records[*at as usize].0 == *address);
+        found.map(|at| &self.records[*at as usize].1)
     }
 
-    /// Loads accounts into the CPU cache, first all positions and then all rows. Two short loops
+    /// Loads accounts into the CPU cache, first all positions and then all records. Two short loops
     /// let the CPU overlap many cache misses.
     pub(crate) fn prefetch<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) {
-        // Accept the first candidate without comparing addresses, which would already load the row.
-        // A wrong guess only wastes a prefetch.
+        // Accept the first candidate without comparing addresses, which would already load the
+        // record. A wrong guess only wastes a prefetch.
         let likely =
             |address| self.positions.find(self.hasher.hash_one(address), |_| true).copied();
         let positions: Vec<u32> = addresses.into_iter().filter_map(likely).collect();
         for at in positions {
-            std::hint::black_box(self.rows[at as usize]);
+            std::hint::black_box(self.records[at as usize]);
         }
     }
 
-    /// Sets an account and returns its previous value.
     pub(crate) fn insert(&mut self, address: Address, account: Account) -> Option<Account> {
         let Some(position) = self.find_or_add(&address, self.len()) else {
-            self.rows.push((address, account));
+            self.records.push((address, account));
             return None;
         };
-        Some(std::mem::replace(&mut self.rows[position].1, account))
+        Some(std::mem::replace(&mut self.records[position].1, account))
     }
 
-    /// Removes an account, and moves the last row into its position.
+    /// Removes an account, and moves the last record into its position.
     pub(crate) fn remove(&mut self, address: &Address) -> Option<Account> {
-        let Accounts { rows, positions, hasher } = self;
-        let entry =
-            positions.find_entry(hasher.hash_one(address), |at| rows[*at as usize].0 == *address);
+        let Accounts { records, positions, hasher } = self;
+        let entry = positions
+            .find_entry(hasher.hash_one(address), |at| records[*at as usize].0 == *address);
         let (position, _) = entry.ok()?.remove();
-        let (_, account) = rows.swap_remove(position as usize);
-        if let Some((moved, _)) = rows.get(position as usize) {
-            let last = positions.find_mut(hasher.hash_one(moved), |at| *at as usize == rows.len());
+        let (_, account) = records.swap_remove(position as usize);
+        if let Some((moved, _)) = records.get(position as usize) {
+            let last =
+                positions.find_mut(hasher.hash_one(moved), |at| *at as usize == records.len());
             *last.expect("every row is in the table") = position;
         }
         Some(account)
@@ -105,8 +100,8 @@ impl Accounts {
     /// Returns the position of `address`. If the address is unknown, assigns it the position `new`
     /// and returns `None`.
     fn find_or_add(&mut self, address: &Address, new: usize) -> Option<usize> {
-        let Accounts { rows, positions, hasher } = self;
-        let key = |at: &u32| &rows[*at as usize].0;
+        let Accounts { records, positions, hasher } = self;
+        let key = |at: &u32| &records[*at as usize].0;
         match positions.entry(
             hasher.hash_one(address),
             |at| key(at) == address,
@@ -150,10 +145,10 @@ mod tests {
                 }
                 prop_assert_eq!(accounts.len(), model.len());
             }
-            let rows = accounts.unordered();
+            let records = accounts.unordered();
             prop_assert_eq!(
-                Accounts::new(rows.repeat(2)).err(),
-                rows.first().map(|(address, _)| *address)
+                Accounts::new(records.repeat(2)).err(),
+                records.first().map(|(address, _)| *address)
             );
         }
     }

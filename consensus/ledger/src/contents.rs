@@ -2,9 +2,9 @@
 //! network is restarted under a new genesis, `smt-restart` carries the state over in this form.
 
 use crate::account::Account;
+use crate::channels::channel_changes;
 use crate::error::LedgerError;
 use crate::ledger::ShardLedger;
-use crate::link::link_changes;
 use crate::objects::StateEntry;
 use crate::undo::Undo;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -12,7 +12,7 @@ use smt_consensus::ports::Reader;
 use smt_types::codec::ascends;
 use smt_types::codec::{read_bytes, read_list};
 use smt_types::genesis::StartState;
-use smt_types::header::LinkChanges;
+use smt_types::header::ChannelChanges;
 use smt_types::{Address, Epoch, Genesis, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
@@ -22,7 +22,7 @@ use std::io;
 pub struct Contents {
     /// The accounts, ascending by address.
     pub accounts: Vec<(Address, Account)>,
-    /// The key-value pairs (*rows*) that make up the state of all objects, ascending by key.
+    /// The rows that make up the state of all objects, ascending by key.
     #[borsh(deserialize_with = "read_rows")]
     pub rows: Vec<StateEntry>,
 }
@@ -50,18 +50,18 @@ impl ShardLedger {
     ///
     /// Returns `None` if one of those cuts has a certified header, or if there are more than 256.
     #[must_use]
-    pub fn undo_to(&self, reader: &dyn Reader, epoch: Epoch) -> Option<(Contents, LinkChanges)> {
+    pub fn undo_to(&self, reader: &dyn Reader, epoch: Epoch) -> Option<(Contents, ChannelChanges)> {
         let Contents { accounts, rows } = self.contents();
         let (mut accounts, mut rows) = (BTreeMap::from_iter(accounts), BTreeMap::from_iter(rows));
-        let mut links = self.links.clone();
+        let mut channels = self.channels.clone();
         for later in (epoch.next()?.0..=self.epoch.0).rev() {
             let undo = Undo::read(reader, Epoch(later))?;
             restore(&mut accounts, undo.accounts);
             restore(&mut rows, undo.rows);
-            restore(&mut links, undo.links);
+            restore(&mut channels, undo.channels);
         }
         let contents = Contents { accounts: Vec::from_iter(accounts), rows: Vec::from_iter(rows) };
-        Some((contents, link_changes(&links)))
+        Some((contents, channel_changes(&channels)))
     }
 
     /// Builds a ledger at epoch 0 with these contents, whose log begins after `position`. The

@@ -1,5 +1,4 @@
-//! The errors that can occur when a node builds a shard's ledger from a genesis, or loads it from
-//! its store.
+//! The errors of building or loading a shard's ledger.
 
 use smt_types::genesis::GenesisError;
 use smt_types::{Canonical, DecodeError, ShardAddress};
@@ -51,12 +50,10 @@ pub enum LedgerError {
     },
 }
 
-/// Returns the error for a stored record of this `kind` whose key is malformed.
 pub(crate) fn wrong_key(kind: &'static str) -> LedgerError {
     LedgerError::Record { kind, source: None }
 }
 
-/// Decodes a stored record of at most `max` bytes. `kind` names the record in the error.
 pub(crate) fn read<T: Canonical>(
     kind: &'static str,
     bytes: &[u8],

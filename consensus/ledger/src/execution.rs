@@ -1,8 +1,7 @@
 //! Writes the changes of a decided cut into the ledger's Merkle tries, a little at a time.
 //!
-//! There are three tries: for the accounts, for the key-value pairs (*rows*) of the objects' state,
-//! and for the epoch's transactions. Hashing the changes into them is called *entering*, and is
-//! most of a cut's work.
+//! There are three tries: for the accounts, for the objects' state, and for the epoch's
+//! transactions. Hashing the changes into them is called *entering*, and is most of a cut's work.
 //!
 //! The thread that does this also processes payments, which must not wait for a whole cut. So the
 //! work is split into *slices*, and `ShardLedger::continue_cut` enters one slice per call. The
@@ -20,18 +19,12 @@ use smt_types::{Amount, Epoch, Rules};
 use std::iter::StepBy;
 use std::ops::Range;
 
-/// The changes of a cut, and the progress of entering them into the tries.
 #[derive(Clone, Debug)]
 pub(crate) struct Execution {
     pub(crate) epoch: Epoch,
-    /// The cut's precomputed effects, among them the changed `accounts`, the outcome of each
-    /// decided slot (`entries`), and the new `supply`.
     pub(crate) plan: Plan,
-    /// The cut's changes to objects.
     pub(crate) objects: Settlement,
-    /// The rules after the cut, if it changes them.
     pub(crate) rules: Option<Rules>,
-    /// The credits that the history records.
     credits: Vec<Credit>,
     /// The epoch's transaction trie, with the slices that have been entered so far.
     pub(crate) transactions: Transactions,
@@ -42,7 +35,7 @@ pub(crate) struct Execution {
 }
 
 impl Execution {
-    /// Prepares the execution of a cut. `supply` is the shard's supply at the previous cut.
+    /// `supply` is the shard's supply at the previous cut.
     pub(crate) fn new(
         epoch: Epoch,
         plan: Plan,
@@ -52,7 +45,6 @@ impl Execution {
         slice: usize,
     ) -> Execution {
         let records = objects.operations.len().saturating_add(credits.len());
-        // Start with an empty trie, sized for the expected number of transactions.
         let transactions = Transactions::none(epoch, plan.entries.len().saturating_add(records));
         let all = plan.accounts.len().max(plan.entries.len()).max(records).max(1);
         // A payee's new balance may be entered in an earlier slice than its payer's, so the sum of
@@ -84,7 +76,6 @@ impl Execution {
         let accounts = self.plan.accounts.iter().skip(start).take(self.slice);
         let leaves: Vec<_> = accounts
             .map(|(address, account)| {
-                // `kept_at` returns `None` for an object's empty account, which deletes its leaf.
                 (address.0, account.kept_at(address).map(|kept| leaf_of(&kept)))
             })
             .collect();
@@ -92,8 +83,6 @@ impl Execution {
         let entries = self.plan.entries.iter().skip(start).take(self.slice);
         self.transactions.add(entries).expect("the plan has each slot once");
         objects.enter(&mut self.objects, self.slice);
-        // Operations and credits enter the transaction trie as *records*, whose keys are their
-        // hashes.
         let operations = self.objects.operations.iter().skip(start).take(self.slice);
         let credits = self
             .credits

@@ -1,6 +1,5 @@
 //! Computes the initial state of a whole network from its genesis: each shard's header of epoch 0,
-//! the Merkle root over these headers, and the genesis hash. The genesis hash identifies the
-//! network in handshakes and proofs.
+//! the Merkle root over these headers, and the genesis hash.
 
 use crate::error::LedgerError;
 use crate::ledger::{ShardLedger, account_trie, genesis_accounts};

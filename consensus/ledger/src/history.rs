@@ -1,10 +1,8 @@
-//! The history of a shard, which is a permanent commitment to the transactions of each epoch. The
-//! ledger extends it with each cut, and nodes use it to prove past payments and operations to
-//! clients.
+//! The history of a shard, which is a permanent commitment to the transactions of each epoch.
 //!
 //! Below, H(D, x) is the hash of x in the domain D, and ‖ is concatenation.
 //!
-//! Each epoch has a Merkle trie of its own, the *transaction trie*. It does not use the sums that
+//! Each epoch has a Merkle trie of its own, [`Transactions`]. It does not use the sums that
 //! `smt-trie` offers, so these are 0, as is the depth of its root. It has two kinds of leaves:
 //!
 //! - For each slot that the cut has decided, the key H(TransactionKey, slot) maps to the slot's
@@ -45,7 +43,7 @@ const LARGE_EPOCH: usize = 4096;
 pub struct Entry {
     /// The slot.
     pub slot: Slot,
-    /// The payment that was applied in the slot, or the mark that the slot is void.
+    /// The payment that was applied in the slot, or that the slot is void.
     pub fate: Fate,
 }
 
@@ -84,16 +82,12 @@ impl Transactions {
         Some(transactions)
     }
 
-    /// Creates an empty trie for an epoch that will have about `expected` transactions.
     pub(crate) fn none(epoch: Epoch, expected: usize) -> Transactions {
-        // `small(0)` gives a trie with a single partition, whose root is at depth 0.
         let settings =
             if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
         Transactions { epoch, count: 0, trie: Trie::with_settings(settings) }
     }
 
-    /// Adds the entries of further slots. Returns `None` in the same cases as
-    /// [`Transactions::new`].
     pub(crate) fn add<'a>(&mut self, entries: impl IntoIterator<Item = &'a Entry>) -> Option<()> {
         let leaf = |entry: &Entry| {
             (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }))
@@ -102,7 +96,7 @@ impl Transactions {
         self.add_leaves(&leaves, leaves.len())
     }
 
-    /// Returns the epoch of the transactions.
+    /// Returns the epoch.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.epoch
@@ -123,8 +117,6 @@ impl Transactions {
         self.add_leaves(&leaves, count)
     }
 
-    /// Inserts `leaves` into the trie, and adds `count` to the number of transactions. Returns
-    /// `None` if the trie rejects the leaves or the number overflows.
     fn add_leaves<V: AsRef<[u8]> + Sync>(
         &mut self,
         leaves: &[(Key, Option<Leaf<V>>)],
@@ -171,7 +163,6 @@ impl Transactions {
     ) -> Result<SlotProof, HistoryError> {
         // Epoch 1 is the history's entry 0.
         let index = self.epoch.0.saturating_sub(1);
-        // Encodings are never longer than their bounds, so nothing is cut off.
         Ok(SlotProof {
             epoch: self.epoch,
             count: self.count,
@@ -226,12 +217,10 @@ impl<'a> StoredHistory<'a> {
 }
 
 impl HistoryNodes for StoredHistory<'_> {
-    /// Returns the number of entries in the history, which is one per epoch.
     fn size(&self) -> u64 {
         self.epoch.0
     }
 
-    /// Reads the hash of the complete subtree number `index` among those with 2^`height` entries.
     fn node(&self, height: u8, index: u64) -> Option<smt_trie::Hash> {
         self.reader.get(Column::HistoryNode, &node_key(height, index))?.try_into().ok()
     }
@@ -243,13 +232,10 @@ pub fn node_write(height: u8, index: u64, hash: &smt_trie::Hash) -> Write {
     Write { column: Column::HistoryNode, key: node_key(height, index), value: Some(hash.to_vec()) }
 }
 
-/// Returns the key under which the store keeps a node of the history.
 fn node_key(height: u8, index: u64) -> Vec<u8> {
     [&[height][..], &index.to_be_bytes()].concat()
 }
 
-/// Returns the write that stores `parts`, the components of the state root after the cut of
-/// `epoch`. `transactions` is known only if this replica has executed the cut.
 pub(crate) fn parts_write(
     epoch: Epoch,
     parts: StateParts,
@@ -270,7 +256,6 @@ pub fn stored_parts(
     Canonical::from_bytes(&row, row.len()).ok()
 }
 
-/// Appends an epoch to the history, and writes the nodes that this completes.
 pub(crate) fn extend(history: &mut History, transactions: &Transactions, writes: &mut Vec<Write>) {
     let write = |height, index, hash: &smt_trie::Hash| writes.push(node_write(height, index, hash));
     history.append_with(&transactions.entry().0, write).expect("no shard lives for 2^48 epochs");

@@ -1,18 +1,10 @@
-//! [`ShardLedger`] holds one shard's state in memory. The consensus protocol reads and changes that
-//! state through the [`Ledger`] trait, which this file implements.
-//!
-//! The state has two layers. The *cut state* is what the newest snapshot header commits to. The
-//! *live state* adds the payments and operations that this replica has applied since.
-//!
-//! Executing a cut has two phases. First, `begin_cut` computes a *plan*, which lists all changes.
-//! Then `continue_cut` hashes the changes into the Merkle tries. Each call handles only a *slice*
-//! of them, so that payments can be processed between the calls. The result is a `Snapshot`, which
-//! has the state root and the other values for the cut's header.
+//! [`ShardLedger`] holds one shard's [cut state and live state](crate#two-states) in memory, and
+//! implements the [`Ledger`] trait.
 
 use crate::account::{Account, Accounts, StateParts, leaf_of};
+use crate::channels::{ChannelPair, channel_changes, put_channels};
 use crate::error::LedgerError;
 use crate::execution::Execution;
-use crate::link::{Link, link_changes, put_links};
 use crate::live::{Live, Transfer};
 use crate::objects::{self, LiveObjects, Objects, States};
 use crate::past::{CutAccounts, Past, PastBytes};
@@ -36,7 +28,7 @@ use smt_types::Budgets;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::genesis::GenesisError;
-use smt_types::header::LinkChanges;
+use smt_types::header::ChannelChanges;
 use smt_types::log::Item;
 use smt_types::{
     Address, Amount, CutValue, Digest, Epoch, Genesis, LaneId, Limits, LogPoint, PaymentId, Rules,
@@ -55,10 +47,8 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct ShardLedger {
     pub(crate) shard: ShardAddress,
-    /// Determines through which adjacent shard a credit travels to its destination.
     routes: Routes,
     pub(crate) limits: Limits,
-    /// The account that collects the fees, or `None` on a network without prices.
     pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
     /// The trie that commits to the accounts. `accounts` holds a second copy for fast look-ups.
@@ -67,28 +57,19 @@ pub struct ShardLedger {
     /// The account trie's root at the newest cut. It is kept separately, because the trie changes
     /// while the next cut executes.
     root: Root,
-    /// The next cut, while it is executed.
     execution: Option<Execution>,
-    /// The two channels, outgoing and incoming, between this shard and each adjacent shard.
-    pub(crate) links: BTreeMap<ShardAddress, Link>,
-    /// The trie that commits to the outgoing channels in `links`.
+    pub(crate) channels: BTreeMap<ShardAddress, ChannelPair>,
     pub(crate) outboxes: Trie,
-    /// The trie that commits to the incoming channels in `links`.
     pub(crate) cursors: Trie,
     pub(crate) history: History,
-    /// The sums of the money exchanged with other shards, by level of the hierarchy of triangles.
     pub(crate) levels: SierpinskiClock,
-    /// The payments that have been applied since the newest cut, and the resulting balances.
     live: Live,
     /// The plan from the last `check_cut`. It is cached because the checked value is usually
     /// decided next.
     planned: RefCell<Option<Planned>>,
-    /// Tracks which accounts are on disk, and produces the writes that save changed accounts.
     pub(crate) saved: Saved,
-    /// The old values of the accounts that recent cuts have changed, for queries about those cuts.
     past: Past,
     pub(crate) objects: Objects,
-    /// A cut that is kept readable while other nodes download it for state sync.
     pub(crate) held: Option<Held>,
 }
 
@@ -108,8 +89,6 @@ impl ShardLedger {
         ShardLedger::with_balances(shard, genesis, genesis.accounts_of(shard))
     }
 
-    /// Builds a ledger at epoch 0 with these balances and no objects, and returns it with its
-    /// snapshot.
     pub(crate) fn with_balances(
         shard: ShardAddress,
         genesis: &Genesis,
@@ -121,14 +100,12 @@ impl ShardLedger {
             state: ledger.state_root(),
             supply: ledger.supply(),
             levels: ledger.levels.clone(),
-            changes: LinkChanges::default(),
+            changes: ChannelChanges::default(),
             displaced: Vec::new(),
         };
         Ok((ledger, snapshot))
     }
 
-    /// Builds a ledger at epoch 0 with these accounts and these `states` of objects. Its log begins
-    /// after `position`.
     pub(crate) fn at_start(
         shard: ShardAddress,
         genesis: &Genesis,
@@ -140,7 +117,7 @@ impl ShardLedger {
             limits: genesis.limits,
             fee_account: genesis.fee_account(shard),
             epoch: Epoch(0),
-            links: BTreeMap::new(),
+            channels: BTreeMap::new(),
             history: History::new(),
             levels: SierpinskiClock::new(shard.level()),
             objects: (genesis.rules, states, LogPoint { position, ..LogPoint::default() }),
@@ -162,16 +139,15 @@ impl ShardLedger {
         let saved = saved.unwrap_or_else(|| Saved::whole(&trie));
         let accounts = Accounts::new(accounts)
             .map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
-        let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
+        let CutParts { limits, fee_account, epoch, channels, history, levels, objects } = parts;
         // A network has prices if and only if each shard has a fee account among its own addresses.
         if limits.prices.is_some() != fee_account.is_some_and(|account| shard.contains(&account)) {
             return Err(GenesisError::FeeAccounts.into());
         }
         let objects = Objects::new(shard, limits, epoch, objects)?.with_fee_account(fee_account);
-        // `small(0)` suits a trie of a few hundred keys, whose root is at depth 0.
         let small = || Trie::with_settings(Settings::small(0));
         let (mut outboxes, mut cursors) = (small(), small());
-        put_links(&mut outboxes, &mut cursors, &links).map_err(refused)?;
+        put_channels(&mut outboxes, &mut cursors, &channels).map_err(refused)?;
         Ok(ShardLedger {
             shard,
             routes: Routes::STANDARD,
@@ -182,7 +158,7 @@ impl ShardLedger {
             trie,
             accounts,
             execution: None,
-            links,
+            channels,
             outboxes,
             cursors,
             history,
@@ -251,8 +227,8 @@ impl ShardLedger {
 
     /// Returns the adjacent shards with which this shard has ever exchanged credits, in ascending
     /// order. Each comes with its channels in both directions at the newest cut.
-    pub fn links(&self) -> impl Iterator<Item = (ShardAddress, Link)> + '_ {
-        self.links.iter().map(|(peer, link)| (*peer, *link))
+    pub fn channel_pairs(&self) -> impl Iterator<Item = (ShardAddress, ChannelPair)> + '_ {
+        self.channels.iter().map(|(peer, pair)| (*peer, *pair))
     }
 
     /// Returns the payments that this replica has applied and that are in no cut yet, in (payer,
@@ -372,13 +348,12 @@ impl ShardLedger {
         Meta { shard, limits, fee_account, epoch, history, levels, saved, rules, log }.write()
     }
 
-    /// Borrows the parts of the cut state from which the next cut's plan is computed.
     fn base(&self) -> Base<'_> {
         Base {
             shard: self.shard,
             routes: self.routes,
             accounts: &self.accounts,
-            links: &self.links,
+            channels: &self.channels,
             levels: &self.levels,
             supply: self.supply(),
             fee: self.limits.fee(),
@@ -387,14 +362,10 @@ impl ShardLedger {
         }
     }
 
-    /// Makes the executed cut the newest one, once all its slices are in the tries. Appends the
-    /// changes to `writes` and returns the cut's snapshot.
     fn finish(&mut self, execution: Execution, writes: &mut Vec<Write>) -> Snapshot {
         let Execution { epoch, plan, mut objects, rules, transactions, .. } = execution;
         let parts = self.parts();
         self.saved.save(&plan.accounts, &self.trie, writes);
-        // Update the table of accounts, and collect the old values for `past`. `kept_at` returns
-        // `None` for an object's empty account, which is deleted.
         let mut before = Vec::with_capacity(plan.accounts.len());
         for changed in plan.accounts.chunks(PREFETCH_MAX) {
             self.accounts.prefetch(changed.iter().map(|(address, _)| address));
@@ -405,12 +376,13 @@ impl ShardLedger {
                 },
             ));
         }
-        let links = plan.links.keys().map(|peer| (*peer, self.links.get(peer).copied())).collect();
-        let undo = Undo { epoch, accounts: before, rows: take(&mut objects.old_rows), links };
+        let channels =
+            plan.channels.keys().map(|peer| (*peer, self.channels.get(peer).copied())).collect();
+        let undo = Undo { epoch, accounts: before, rows: take(&mut objects.old_rows), channels };
         writes.push(undo.write());
         self.past.push(self.epoch, objects.time_us, parts, undo.accounts);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
-        put_links(&mut self.outboxes, &mut self.cursors, &plan.links)
+        put_channels(&mut self.outboxes, &mut self.cursors, &plan.channels)
             .expect("channels are short and without a sum");
         history::extend(&mut self.history, &transactions, writes);
         writes.extend(
@@ -418,9 +390,7 @@ impl ShardLedger {
                 .iter()
                 .map(|(peer, parcel)| stored::put_parcel(Column::Outbox, *peer, parcel)),
         );
-        writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
-        // Store the objects' changed rows. The store has two *sides*, so that state sync can fill
-        // one while the other is in use. `side` is the one in use.
+        writes.extend(plan.channels.iter().map(|(peer, pair)| store::pair_write(*peer, pair)));
         let rows = self.objects.finish(epoch, objects);
         writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.extent.side, row)));
         if let Some(rules) = rules {
@@ -428,10 +398,10 @@ impl ShardLedger {
         }
         writes.push(self.meta_write(self.saved.extent));
         writes.push(history::parts_write(epoch, self.parts(), Some(transactions.root())));
-        let changes = link_changes(&plan.links);
-        self.links.extend(plan.links);
-        // Rebuild the live balances on top of the new cut. A payment is *displaced* if this replica
-        // had applied it, but the cut has made it invalid, for example by voiding its slot.
+        let changes = channel_changes(&plan.channels);
+        self.channels.extend(plan.channels);
+        // A payment is displaced if this replica had applied it, but the cut has made it invalid,
+        // for example by voiding its slot.
         let displaced = self.live.rebase(&self.accounts, &plan.entries);
         Snapshot {
             state: self.state_root(),
@@ -444,20 +414,16 @@ impl ShardLedger {
 }
 
 impl Ledger for ShardLedger {
-    /// Returns an account in the live state, or `None` if it does not exist.
     fn account(&self, address: &Address) -> Option<LiveAccount> {
         self.live.account(&self.accounts, address)
     }
 
-    /// Loads accounts that are about to be used into the CPU cache.
     fn prefetch(&self, addresses: &[Address]) {
         self.accounts.prefetch(addresses);
         self.live.prefetch(addresses);
     }
 
-    /// Debits the payer of a certified payment in the live state. Fails without any change if the
-    /// payment is not the payer's next, or is not funded. A payer from another shard has no funds
-    /// here.
+    /// A payer from another shard has no funds here.
     fn apply(&mut self, payment: Known<'_>) -> Result<(), ApplyError> {
         if !self.shard.contains(&payment.slot.payer) {
             return Err(ApplyError::Unfunded { balance: Amount::ZERO });
@@ -466,21 +432,15 @@ impl Ledger for ShardLedger {
         self.live.apply(&self.accounts, payment.slot, transfer)
     }
 
-    /// Credits the payee of an applied payment that has become final, if the payee is in this
-    /// shard.
     fn credit(&mut self, payment: Known<'_>) {
         let transfer = Transfer::new(&payment, self.shard.contains(&payment.payment.payee));
         self.live.credit(&self.accounts, payment.slot, transfer);
     }
 
-    /// Returns the payer's next seq as of the newest cut.
     fn cut_seq(&self, payer: &Address) -> Seq {
         self.accounts.get(payer).map_or(Seq(0), |account| account.next_seq)
     }
 
-    /// Checks whether a proposed cut can follow the newest cut, by computing its plan. `credits`
-    /// has the parcels that the cut consumes from each adjacent shard.
-    ///
     /// The plan is cached, because the same value is checked several times and then usually
     /// executed.
     fn check_cut(
@@ -499,10 +459,6 @@ impl Ledger for ShardLedger {
         Ok(())
     }
 
-    /// Plans a decided cut and starts its execution, in slices of `slice` accounts and payments.
-    /// Returns the payments that the cut newly includes, the credits that objects have sent, and
-    /// the fees.
-    ///
     /// The caller must first fetch all parcels that `value` consumes. If `credits` lacks any, the
     /// result is [`CutError::ForeignCredit`].
     ///
@@ -542,8 +498,6 @@ impl Ledger for ShardLedger {
             .filter(|_| plan.fees > Amount::ZERO)
             .map(|account| (account, plan.fees));
         let arrivals = Arrivals { joined: take(&mut plan.joined), paid: sent, fees };
-        // Collect the changes to objects: the messages and replies that this cut delivers to them,
-        // the record of its request ids, and the effects of the cut's log entries.
         let mut delivered = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
         let used = arrivals.joined.iter().filter_map(|joined| {
             let payment = payments.get(usize::try_from(joined.index).ok()?)?.payment;
@@ -551,8 +505,6 @@ impl Ledger for ShardLedger {
         });
         delivered.append(&mut self.objects.record_ids(value.dense.time_us, used));
         let objects = self.objects.settle(value.log.end, delivered).at(value.dense.time_us);
-        // List the credits for the history: those from other shards, those that objects have sent,
-        // and one for the fees.
         let fees = fees.map(|(to, sum)| Credit::of_fees(value.network, to, value.epoch, sum));
         let credits = recorded(self.shard, credits, &arrivals.paid, fees.as_ref());
         self.execution =
@@ -560,20 +512,16 @@ impl Ledger for ShardLedger {
         Ok(arrivals)
     }
 
-    /// Hashes the next slice of the executing cut, and returns `None` if work remains. The last
-    /// call makes the cut take effect, appends its changes to `writes`, and returns its snapshot.
     fn continue_cut(&mut self, writes: &mut Vec<Write>) -> Option<Snapshot> {
         let is_last = self.execution.as_mut()?.enter(&mut self.trie, &mut self.objects);
         let execution = self.execution.take_if(|_| is_last)?;
         Some(self.finish(execution, writes))
     }
 
-    /// Makes later cuts send credits along `routes`.
     fn follow(&mut self, routes: Routes) {
         self.routes = routes;
     }
 
-    /// Discards the payments that have been applied but are in no cut yet.
     fn drop_live(&mut self) {
         self.live = Live::new(self.limits.fee());
     }
@@ -582,27 +530,22 @@ impl Ledger for ShardLedger {
         self.objects.rules()
     }
 
-    /// Switches to `rules` once the executing cut has finished. Does nothing if no cut is
-    /// executing.
     fn change_rules(&mut self, rules: Rules) {
         if let Some(execution) = &mut self.execution {
             execution.rules = Some(rules);
         }
     }
 
-    /// Returns the state of all channels at the newest cut.
-    fn channels(&self) -> LinkChanges {
-        link_changes(&self.links)
+    fn channels(&self) -> ChannelChanges {
+        channel_changes(&self.channels)
     }
 
-    /// Returns what this shard has sent to `peer`, as of the newest cut.
     fn outbox(&self, peer: ShardAddress) -> Channel {
-        self.links.get(&peer).copied().unwrap_or_default().sent
+        self.channels.get(&peer).copied().unwrap_or_default().sent
     }
 
-    /// Returns what this shard has consumed from `peer`, as of the newest cut.
     fn cursor(&self, peer: ShardAddress) -> Channel {
-        self.links.get(&peer).copied().unwrap_or_default().received
+        self.channels.get(&peer).copied().unwrap_or_default().received
     }
 
     fn epoch(&self) -> Epoch {
@@ -619,109 +562,86 @@ impl Ledger for ShardLedger {
         self.objects.restarted_us()
     }
 
-    /// Returns the live state of a lane, or `None` if the lane's object does not exist.
     fn lane(&self, lane: &LaneId) -> Option<LaneState> {
         self.live_objects().lane(lane)
     }
 
-    /// Returns the seq of the operation that runs next in a lane.
     fn next_seq(&self, lane: &LaneId) -> Seq {
         self.live_objects().next_seq(lane)
     }
 
-    /// Returns the time of the last log entry that has run.
     fn log_time_us(&self) -> u64 {
         self.live_objects().time_us()
     }
 
-    /// Returns the position of the last log entry that has run.
     fn ran(&self) -> u64 {
         self.live_objects().ran()
     }
 
-    /// Returns the tasks that can run at `time_us`, up to `limit` of each kind.
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
         self.live_objects().tasks(time_us, limit)
     }
 
-    /// Returns the task `first` and the tasks that can follow it in the same log entry, up to
-    /// `limit` in all.
     fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
         self.live_objects().tasks_from(first, time_us, limit)
     }
 
-    /// Returns the state of the objects' budget after the last log entry that has run.
     fn budget(&self) -> Budget {
         self.live_objects().budget()
     }
 
-    /// Returns the bytes used by the log entries that have run but are in no cut yet.
     fn uncut_bytes(&self) -> u64 {
         self.objects.uncut_bytes()
     }
 
-    /// Returns the rates at which the objects' budget refills, as of the newest cut.
     fn budgets(&self) -> Budgets {
         self.objects.budgets()
     }
 
-    /// Changes the budget's refill rates once the executing cut has finished. Call it right after
-    /// `begin_cut`.
     fn change_budgets(&mut self, budgets: Budgets) {
         if let Some(execution) = &mut self.execution {
             execution.objects.change_budgets(budgets);
         }
     }
 
-    /// Returns the share of the budget that a lane's operations count against.
     fn share(&self, lane: &LaneId) -> Share {
         self.live_objects().share(lane)
     }
 
-    /// Returns the storage units of a key or object, but at least 1. They are the weight of its
-    /// share of the budget.
     fn units(&self, holder: &Address) -> u32 {
         self.live_objects().units(holder)
     }
 
-    /// Returns why a lane's payer cannot afford the most expensive operation at `time_us`, or
-    /// `None` if the payer can.
     fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid> {
         self.live_objects().unpaid(lane, time_us)
     }
 
-    /// Returns a copy of the live objects, on which the programs thread runs log entries.
     fn lend_objects(&mut self) -> Arc<dyn Runner> {
         self.objects.lend()
     }
 
-    /// Applies the changes that log entries have made to the copy from `lend_objects`.
     fn return_objects(&mut self, changes: ObjectChanges) {
         self.objects.take_back(changes);
     }
 }
 
-/// The contents of a cut apart from its accounts. The fields have the same meaning as in
-/// `ShardLedger`.
 pub(crate) struct CutParts {
     pub(crate) limits: Limits,
     pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
-    pub(crate) links: BTreeMap<ShardAddress, Link>,
+    pub(crate) channels: BTreeMap<ShardAddress, ChannelPair>,
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,
     /// The network's rules, states of objects, and the end of the log.
     pub(crate) objects: (Rules, States, LogPoint),
 }
 
-/// Turns genesis balances into accounts with sequence number 0.
 pub(crate) fn genesis_accounts(
     balances: impl Iterator<Item = (Address, Amount)>,
 ) -> Vec<(Address, Account)> {
     balances.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) })).collect()
 }
 
-/// Builds the trie over the accounts of `shard`. Fails if an account belongs to another shard.
 pub(crate) fn account_trie(
     shard: ShardAddress,
     accounts: &[(Address, Account)],
@@ -733,7 +653,6 @@ pub(crate) fn account_trie(
         let (key, want) = (address.0, shard.level());
         return Err(refused(smt_trie::UpdateError::ForeignKey { key, got: 0, want }));
     }
-    // All addresses of a shard begin with the same trits, so its trie starts below these trits.
     let settings = Settings { root_depth: shard.level(), ..Settings::default() };
     let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
     build_trie(settings, leaves).map_err(refused)

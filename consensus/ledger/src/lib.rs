@@ -45,6 +45,7 @@
 //! iterates in hash order.
 
 mod account;
+mod channels;
 mod contents;
 mod error;
 mod execution;
@@ -52,7 +53,6 @@ pub mod genesis;
 pub mod history;
 mod ledger;
 pub mod light;
-mod link;
 mod live;
 pub mod objects;
 mod past;
@@ -64,11 +64,11 @@ mod store;
 mod tries;
 mod undo;
 
+pub use channels::ChannelPair;
 pub use contents::Contents;
 pub use error::LedgerError;
 pub use genesis::GenesisState;
 pub use ledger::ShardLedger;
-pub use link::Link;
 pub use past::{CutAccounts, CutTrie, PastBytes, proof_levels};
 pub use smt_consensus::Ledger;
 pub use smt_types::proof::{

@@ -1,11 +1,11 @@
 //! Encodes the Merkle proofs that a node sends to light clients.
 //!
-//! A light client first verifies a recursive proof of a *global root*, which is the Merkle root
-//! over all shards' headers in a global cut. The *proof file* that holds this proof can have two
-//! more parts, which are encoded here:
+//! A light client first verifies a recursive proof of the root of a global cut. The file that holds
+//! this proof can have two more parts, which are encoded here:
 //!
-//! - A *path* leads from the global root to an account, a payment or a value in an object's state.
-//! - A *link* proves that a shard's state continues an earlier state that the client has verified.
+//! - A path leads from the global root to an account, a payment or a value in an object's state.
+//! - A [`link()`] proves that a shard's state continues an earlier state that the client has
+//!   verified.
 //!
 //! `smt-verify` decodes both. It shares no code with this module, so that it is an independent
 //! check of the format.
@@ -20,13 +20,9 @@ use smt_types::{
     Succession,
 };
 
-/// First byte of a path to an account.
 const ACCOUNT: u8 = 1;
-/// First byte of a path to a payment.
 const PAYMENT: u8 = 2;
-/// First byte of a path to a value in an object's state.
 const OBJECT: u8 = 3;
-/// First byte of a link.
 const LINK: u8 = 5;
 
 /// A shard's header with its Merkle path to a global root.
@@ -89,8 +85,7 @@ pub fn object(place: &Place, object: &Address, key: &[u8], proof: &ObjectProof) 
     path.extend(object.0);
     path.extend(u16::try_from(key.len()).ok()?.to_le_bytes());
     path.extend(key);
-    // An absent value is encoded as 0. A present one is encoded as 1, its 32-bit length and its
-    // bytes.
+    // An absent value is encoded as 0, and a present one as 1, its 32-bit length and its bytes.
     path.extend(proof.value.to_bytes());
     path.extend(proof.trie.iter());
     Some(path)

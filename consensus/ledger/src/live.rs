@@ -1,6 +1,6 @@
 //! The live balances: the accounts at the newest cut, plus the payments that this replica has
-//! applied since. `ShardLedger` checks new payments against these balances. Only the differences
-//! are stored here, so the methods get the accounts at the newest cut as the argument `cut`.
+//! applied since. Only the differences are stored here, so the methods get the accounts at the
+//! newest cut as the argument `cut`.
 //!
 //! The payer is debited when a payment is applied, but the payee is credited only when the payment
 //! is final. Until then, a cut could still void the payment's slot. If the payee had already spent
@@ -16,13 +16,11 @@ use smt_consensus::table::Table;
 use smt_types::{Address, Amount, PaymentId, Slot};
 use std::mem::take;
 
-/// The part of a payment that moves money.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Transfer {
     pub(crate) id: PaymentId,
     pub(crate) payee: Address,
     pub(crate) amount: Amount,
-    /// Whether the payee lives in this shard.
     pub(crate) inside: bool,
 }
 
@@ -35,7 +33,6 @@ impl Transfer {
 /// Accounts that differ from the cut, and the payments that changed them.
 #[derive(Clone, Debug)]
 pub(crate) struct Live {
-    /// The fee of each payment.
     fee: Amount,
     /// The live values of the accounts that payments have touched since the cut.
     overlay: Table<Address, LiveAccount>,
@@ -51,25 +48,18 @@ impl Live {
         Live { fee, overlay: Table::new(), ahead: Vec::new(), credited: Vec::new() }
     }
 
-    /// Returns the applied payments that are in no cut yet, in (payer, seq) order. It sorts them on
-    /// each call, so it is meant for queries.
     pub(crate) fn ahead(&self) -> impl Iterator<Item = (Slot, PaymentId)> + '_ {
         sorted(&self.ahead)
     }
 
-    /// Returns the payments that are in no cut yet and whose payees have been credited, in (payer,
-    /// seq) order.
     pub(crate) fn credited(&self) -> impl Iterator<Item = (Slot, PaymentId)> + '_ {
         sorted(&self.credited)
     }
 
-    /// Loads the live values of accounts that are about to be used into the CPU cache.
     pub(crate) fn prefetch(&self, addresses: &[Address]) {
         self.overlay.prefetch(addresses);
     }
 
-    /// Returns an account's live value, which is its value at the cut unless a payment has touched
-    /// it since.
     pub(crate) fn account(&self, cut: &Accounts, address: &Address) -> Option<LiveAccount> {
         self.overlay
             .get(address)
@@ -77,9 +67,6 @@ impl Live {
             .or_else(|| cut.get(address).map(|account| (*account).into()))
     }
 
-    /// Debits the payer. Fails without any change if `slot` is not the payer's next slot, or if the
-    /// balance is too low. If the payee is in this shard, its account is created but not yet
-    /// credited.
     pub(crate) fn apply(
         &mut self,
         cut: &Accounts,
@@ -139,7 +126,6 @@ impl Live {
         // payers in the original order, so that each payer's seqs stay in sequence.
         let (mut credited, mut ahead) = (take(&mut self.credited), take(&mut self.ahead));
         for (slot, transfer) in credited.drain(..) {
-            // Skip the payments whose slots the cut has decided.
             if cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
                 self.credit(cut, slot, transfer);
             }
@@ -161,7 +147,6 @@ impl Live {
     }
 }
 
-/// Returns the slot and id of each payment, in (payer, seq) order.
 fn sorted(payments: &[(Slot, Transfer)]) -> std::vec::IntoIter<(Slot, PaymentId)> {
     let mut sorted: Vec<_> = payments.iter().map(|(slot, transfer)| (*slot, transfer.id)).collect();
     sorted.sort_unstable();

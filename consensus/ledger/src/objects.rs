@@ -1,11 +1,10 @@
 //! Shared objects: their state, their programs, and how the log changes them.
 //!
-//! As with accounts, there are two states. The *cut state* is what the newest header commits to.
-//! The *live state* is the result of all log entries that this replica has run. Only final entries
-//! run, so nothing is ever rolled back.
+//! As with accounts, there is a [cut state and a live state](crate#two-states). The live state is
+//! the result of all log entries that this replica has run. Only final entries run, so nothing is
+//! ever rolled back.
 //!
-//! The state of all objects is one ordered map from bytes to bytes, whose key-value pairs are
-//! called *rows*.
+//! The state of all objects is one ordered map from bytes to bytes, [`States`].
 //!
 //! In the table, each module uses only the modules above it. To follow an operation, read upwards
 //! from `entry` through `live`, `engine` and `host` to `call`.
@@ -22,7 +21,7 @@
 //! | | `room` | which of a cut's messages fit into the objects' queues |
 //! | | `lanes` | the next seq of each lane of operations, until they have expired |
 //! | | `requests` | what a replica that starts from this state must know about payments' request ids |
-//! | | `journal` | what recent entries have changed, and what a getter has read |
+//! | | `change_log` | what recent entries have changed, and what a getter has read |
 //! | one call | `bill`, `call` | what the fuel was spent on; context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
 //! | | `crypto` | SHA-256, and the verification of signatures |
@@ -60,6 +59,7 @@ mod browse;
 mod budgets;
 mod built_in;
 mod call;
+mod change_log;
 mod charges;
 mod creation;
 mod crypto;
@@ -76,7 +76,6 @@ mod fit;
 mod gas;
 mod host;
 mod instance;
-mod journal;
 mod key_value;
 mod lanes;
 mod limiter;
@@ -120,6 +119,7 @@ mod usage;
 pub use assets::Asset;
 pub use browse::{ScheduledCall, Selection};
 pub use call::{Call, Context, LOGIN_REQUIRED, MAX_FUEL};
+pub use change_log::{ChangeLog, KeyRange, ReadSet};
 pub use creation::{NO_ARGUMENTS, founded_address};
 pub use data_type::{Case, Named, Plain, Type};
 pub use description::{
@@ -132,7 +132,6 @@ pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use gas::Gas;
 pub use instance::{Instance, Step, Upgrade};
-pub use journal::{Journal, KeyRange, ReadSet};
 pub use key_value::KeyValue;
 pub use live::{LiveObjects, Queried, built_in, built_in_description, registry_of};
 pub use metering::Funds;

@@ -6,9 +6,8 @@
 //! memory. Undoing these changes yields the accounts of an earlier cut. The caller builds the trie
 //! over them.
 //!
-//! The *parts* of a state (`StateParts`) are the values that are hashed into its state root, such
-//! as the root of the account trie. A proof of an account includes them. Provers and proofs of
-//! payments need only the parts, so those are kept even if the cut's changes no longer fit.
+//! Provers and proofs of payments need only a cut's [`StateParts`], so those are
+//! kept even if the cut's changes no longer fit.
 
 use crate::account::{Account, StateParts, leaf_of};
 use crate::{AccountProof, LedgerError};
@@ -16,9 +15,7 @@ use smt_trie::{Settings, Trie};
 use smt_types::{Address, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The memory that one change of an account takes, in bytes.
 const CHANGE_BYTES: u64 = size_of::<(Address, Option<Account>)>() as u64;
-/// The largest number of cuts that are kept.
 const CUTS_MAX: usize = 4096;
 /// How long a shard of a small network keeps a cut after the next cut has replaced it, in
 /// microseconds. The cut's recursive proof arrives much sooner. A larger network multiplies this by
@@ -38,7 +35,6 @@ pub struct PastBytes {
 }
 
 impl PastBytes {
-    /// The limits of a ledger whose user has set none.
     pub(crate) const DEFAULT_MAX: PastBytes = PastBytes { accounts: 32 << 20, objects: 256 << 20 };
 }
 
@@ -56,11 +52,9 @@ pub(crate) fn age_us_max(shard: ShardAddress) -> u64 {
     AGE_US_PER_LEVEL.saturating_mul(proof_levels(shard).into())
 }
 
-/// A cut before the newest one.
 #[derive(Clone, Debug)]
 struct Earlier {
     epoch: Epoch,
-    /// The time of the next cut.
     replaced_us: u64,
     /// This cut's values of the accounts that the next cut changed. The value is `None` for an
     /// account that did not exist yet.
@@ -74,9 +68,7 @@ pub(crate) struct Past {
     parts: VecDeque<(Epoch, StateParts)>,
     /// The cuts whose accounts can still be reconstructed.
     cuts: VecDeque<Earlier>,
-    /// The total number of account changes in `cuts`.
     changes: usize,
-    /// The memory limit for these changes, in bytes.
     pub(crate) bytes_max: u64,
     age_us_max: u64,
 }
@@ -92,18 +84,14 @@ impl Past {
         }
     }
 
-    /// Returns the memory that the changes take, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         CHANGE_BYTES.saturating_mul(self.changes as u64)
     }
 
-    /// Returns the epoch of the oldest cut whose accounts can be reconstructed.
     pub(crate) fn oldest(&self) -> Option<Epoch> {
         self.cuts.front().map(|cut| cut.epoch)
     }
 
-    /// Records the cut of `epoch`, which the next cut has just replaced. Drops the oldest cuts
-    /// until the limits on size, number and age hold.
     pub(crate) fn push(
         &mut self,
         epoch: Epoch,
@@ -126,15 +114,12 @@ impl Past {
         }
     }
 
-    /// Returns whether the oldest cut should be dropped for its age. That is never the case with at
-    /// most `CHANGES_FEW` changes in all.
     fn has_expired_cut(&self, now_us: u64) -> bool {
         let since_us = now_us.saturating_sub(self.age_us_max);
         self.changes > CHANGES_FEW
             && self.cuts.front().is_some_and(|oldest| oldest.replaced_us < since_us)
     }
 
-    /// Returns the parts of the state at `epoch`, or `None` if that cut is not kept.
     pub(crate) fn parts(&self, epoch: Epoch) -> Option<StateParts> {
         let index = self.parts.binary_search_by_key(&epoch, |(epoch, _)| *epoch).ok()?;
         self.parts.get(index).map(|(_, parts)| *parts)

@@ -1,9 +1,10 @@
 //! Writes a whole ledger to a store, as after genesis or a state sync, and loads the ledger when a
-//! node starts. `store.rs` defines the *rows*, the key-value pairs in the store.
+//! node starts.
 //!
-//! A state can be too large for one atomic write set. So a store has two sets of columns for
-//! accounts and objects, called *sides*, of which one is in use. A new state replaces the old one
-//! in three steps, and a crash before the last step leaves the old state intact.
+//! A state can be too large for one atomic write set. So a store has two
+//! [sides](crate::saved::Side) for accounts and objects, of which one is in use. A new state
+//! replaces the old one in three steps, and a crash before the last step leaves the old state
+//! intact.
 //!
 //! 1. [`ShardLedger::spare_rows`] clears the side that is not in use.
 //! 2. [`ShardLedger::move_beside`] selects that side, and [`ShardLedger::bulk`] fills it. The
@@ -15,7 +16,7 @@ use crate::error::LedgerError;
 use crate::history;
 use crate::ledger::{CutParts, ShardLedger};
 use crate::saved::{Extent, Saved};
-use crate::store::{link_write, object_write, read_links, read_meta};
+use crate::store::{object_write, pair_write, read_channels, read_meta};
 use smt_consensus::ports::{Reader, Write};
 use smt_consensus::stored;
 use smt_types::ShardAddress;
@@ -37,7 +38,6 @@ impl ShardLedger {
     pub fn bulk(&self) -> impl Iterator<Item = Write> {
         let (rows, side) = (self.live_objects().all(), self.saved.extent.side);
         let rows = rows.map(move |(key, value)| object_write(side, (key, Some(value.to_vec()))));
-        // `Extent::bulk` writes the accounts of the trie, many to a row.
         Extent::bulk(side, &self.trie).chain(rows)
     }
 
@@ -74,13 +74,13 @@ impl ShardLedger {
     /// names the side in use.
     #[must_use]
     pub fn replacing(&self) -> Vec<Write> {
-        let links = self.links.iter().map(|(peer, link)| link_write(*peer, link));
+        let channels = self.channels.iter().map(|(peer, pair)| pair_write(*peer, pair));
         let peaks = self
             .history
             .peaks()
             .map(|(height, index, peak)| history::node_write(height, index, peak));
         let meta = self.meta_write(Extent::whole(self.saved.extent.side, &self.trie));
-        links
+        channels
             .chain(peaks)
             .chain([history::parts_write(self.epoch, self.parts(), None), meta])
             .collect()
@@ -105,16 +105,15 @@ impl ShardLedger {
         if meta.history.size() != meta.epoch.0 {
             return Err(LedgerError::Record { kind: "meta", source: None });
         }
-        // `saved` describes the rows that hold the accounts, so that later cuts can append to them.
         let (saved, accounts) = Saved::load(meta.saved, reader)?;
-        let links = read_links(shard, reader)?;
+        let channels = read_channels(shard, reader)?;
         let rows = stored::rows(reader, meta.saved.side.objects(), &[], &[]);
         let objects = (meta.rules, rows.collect(), meta.log);
         let parts = CutParts {
             limits: meta.limits,
             fee_account: meta.fee_account,
             epoch: meta.epoch,
-            links,
+            channels,
             history: meta.history,
             levels: meta.levels,
             objects,

@@ -1,20 +1,14 @@
-//! Computes the *plan* of a cut: everything that the cut would change
+//! Computes the [`Plan`] of a cut: everything that the cut would change
 //! (`docs/internals/protocol.md`, 4.5). All checks happen here, and no state is modified. So the
 //! ledger uses the same code to validate a proposed cut and to prepare the execution of a decided
 //! one.
 //!
-//! A *slot* is one sequence number of one payer. A cut *passes* a slot either with a payment, which
-//! then *joins* the cut, or as a *void* without one. Money and messages for other shards travel as
-//! *credits*, which are packed into *parcels*.
-//!
-//! A *peer* here is an adjacent shard. The *link* with a peer records how far this shard has sent
-//! credits to it and consumed credits from it. A *message* is a credit that an object has to handle
-//! and reply to. Only a limited number of messages may wait in a shard, and the cut refuses those
-//! for which there is no *room*.
+//! A cut *passes* a [`Slot`] either with a payment, which then joins the cut, or as a void without
+//! one.
 
 use crate::account::{Account, Accounts};
+use crate::channels::ChannelPair;
 use crate::history::{Entry, Fate};
-use crate::link::Link;
 use crate::objects::Objects;
 use smt_consensus::invariant;
 use smt_consensus::planted::{Bug, planted};
@@ -35,13 +29,9 @@ pub(crate) struct Base<'a> {
     pub(crate) shard: ShardAddress,
     pub(crate) routes: Routes,
     pub(crate) accounts: &'a Accounts,
-    pub(crate) links: &'a BTreeMap<ShardAddress, Link>,
-    /// The sums of the money exchanged with other shards, for each level of triangles.
+    pub(crate) channels: &'a BTreeMap<ShardAddress, ChannelPair>,
     pub(crate) levels: &'a SierpinskiClock,
-    /// The sum of all balances in the shard.
     pub(crate) supply: Amount,
-    /// The fee of each payment, and the account that collects it. On a network without prices, the
-    /// fee is 0 and there is no such account.
     pub(crate) fee: Amount,
     pub(crate) fee_account: Option<Address>,
     pub(crate) objects: &'a Objects,
@@ -50,19 +40,15 @@ pub(crate) struct Base<'a> {
 /// The new values of all that a cut changes.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
-    /// Payments that join, in (payer, seq) order.
     pub(crate) joined: Vec<Joined>,
     /// The outcomes of all passed slots, both payments and voids, in (payer, seq) order.
     pub(crate) entries: Vec<Entry>,
-    /// The new values of the changed accounts, ascending by address.
     pub(crate) accounts: Vec<(Address, Account)>,
-    /// The new values of the changed links.
-    pub(crate) links: BTreeMap<ShardAddress, Link>,
-    /// The new parcels, each with the adjacent shard that it goes to.
+    /// The new values of the changed channels.
+    pub(crate) channels: BTreeMap<ShardAddress, ChannelPair>,
     pub(crate) outgoing: Vec<(ShardAddress, Parcel)>,
     /// The messages and replies for this shard's objects. Those from one sender keep their order.
     pub(crate) for_objects: Vec<Credit>,
-    /// What the fee account collects for payments and for gas.
     pub(crate) fees: Amount,
     /// The replies that refuse messages for which there was no room.
     pub(crate) refused: Vec<Credit>,
@@ -70,7 +56,6 @@ pub(crate) struct Plan {
     pub(crate) supply: Amount,
 }
 
-/// A cached plan, with the digest of the inputs that it was made from.
 #[derive(Clone, Debug)]
 pub(crate) struct Planned {
     pub(crate) key: Digest,
@@ -148,7 +133,7 @@ impl Base<'_> {
         let mut planner = Planner {
             base: self,
             changes: Vec::with_capacity(slots.len().saturating_mul(2).saturating_add(incoming)),
-            links: BTreeMap::new(),
+            channels: BTreeMap::new(),
             outgoing: BTreeMap::new(),
             for_objects: Vec::new(),
             fees: Amount::ZERO,
@@ -186,7 +171,7 @@ impl Base<'_> {
             value.epoch,
             self.supply
         );
-        let Planner { links, for_objects, fees, .. } = planner;
+        let Planner { channels, for_objects, fees, .. } = planner;
         let entry = |passed: &Passed<'_>| {
             let fate = passed.payment.map_or(Fate::Void, |joining| Fate::Payment(joining.id));
             Entry { slot: passed.slot, fate }
@@ -200,7 +185,7 @@ impl Base<'_> {
             joined,
             entries,
             accounts,
-            links,
+            channels,
             outgoing,
             for_objects,
             fees,
@@ -219,7 +204,6 @@ impl Base<'_> {
         payments: &[Known<'p>],
     ) -> Result<Vec<Passed<'p>>, CutError> {
         let mut slots: Vec<Passed<'p>> = Vec::with_capacity(payments.len());
-        // Load the payers' accounts into the CPU cache, a few at a time.
         let prefetched = payments.chunks(PREFETCH_MAX).flat_map(|payments| {
             self.accounts.prefetch(payments.iter().map(|known| &known.slot.payer));
             payments
@@ -310,17 +294,14 @@ struct Joining<'p> {
 #[derive(Clone, Copy)]
 struct Passed<'p> {
     slot: Slot,
-    /// The slot's payment, or `None` if the slot is void.
     payment: Option<Joining<'p>>,
-    /// The payer's account before the cut.
     payer: Account,
 }
 
-/// The working state of `Base::plan`, which accumulates the changes of a cut.
 struct Planner<'a> {
     base: &'a Base<'a>,
     changes: Vec<Change>,
-    links: BTreeMap<ShardAddress, Link>,
+    channels: BTreeMap<ShardAddress, ChannelPair>,
     /// The credits for each adjacent shard, in the order in which they are issued.
     outgoing: BTreeMap<ShardAddress, Vec<Credit>>,
     for_objects: Vec<Credit>,
@@ -328,11 +309,11 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    /// Returns the plan's copy of the link with `peer`. The first use copies it from the previous
-    /// cut.
-    fn link(&mut self, peer: ShardAddress) -> &mut Link {
-        let link = self.base.links.get(&peer).copied().unwrap_or_default();
-        self.links.entry(peer).or_insert(link)
+    /// Returns the plan's copy of the channels with `peer`. The first use copies it from the
+    /// previous cut.
+    fn pair(&mut self, peer: ShardAddress) -> &mut ChannelPair {
+        let pair = self.base.channels.get(&peer).copied().unwrap_or_default();
+        self.channels.entry(peer).or_insert(pair)
     }
 
     /// Changes a balance without advancing a seq. An amount of 0 is ignored, so that a message
@@ -343,14 +324,11 @@ impl Planner<'_> {
         }
     }
 
-    /// Collects the fee of a payment, and returns the payer's total debit.
     fn charge(&mut self, amount: Amount, fee: Amount) -> Result<i128, CutError> {
         self.fees = self.fees.checked_add(fee).ok_or(CutError::Overflow)?;
         Ok(i128::from(amount.0).saturating_add(fee.0.into()))
     }
 
-    /// Adds a credit's amount to the balance of its payee, which is in this shard. If the payee is
-    /// an object, the credit is also kept for delivery to its program.
     fn credit(&mut self, credit: Credit) {
         self.add(credit.payee, credit.amount.0.into());
         if credit.payee.is_object() {
@@ -419,14 +397,13 @@ impl Planner<'_> {
         for named in value.consumed.iter() {
             let source = named.source;
             let foreign = |number| CutError::ForeignCredit { source_shard: source, number };
-            let mut cursor = self.base.links.get(&source).copied().unwrap_or_default().received;
+            let mut cursor = self.base.channels.get(&source).copied().unwrap_or_default().received;
             if !routes.are_adjacent(source, shard) {
                 return Err(foreign(cursor.count));
             }
             let given = credits.iter().find(|(given, _)| *given == source);
             let mut parcels = given.into_iter().flat_map(|(_, parcels)| parcels);
             while cursor.count < named.count {
-                // `planted(..)` is false except in tests that switch on a deliberate bug.
                 let is_next =
                     |parcel: &&Parcel| parcel.before() == cursor || planted(Bug::CreditTwice);
                 let parcel = parcels
@@ -441,17 +418,16 @@ impl Planner<'_> {
                     self.send(credit.clone());
                 }
                 cursor = parcel.after();
-                self.link(source).received = cursor;
+                self.pair(source).received = cursor;
             }
         }
         Ok(())
     }
 
-    /// Packs the outgoing credits into parcels, and advances the outboxes past them.
     fn pack(&mut self) -> Result<Vec<(ShardAddress, Parcel)>, CutError> {
         let mut packed = Vec::new();
         for (peer, credits) in take(&mut self.outgoing) {
-            let outbox = &mut self.link(peer).sent;
+            let outbox = &mut self.pair(peer).sent;
             for parcel in Parcel::pack(*outbox, credits).ok_or(CutError::Overflow)? {
                 *outbox = parcel.after();
                 packed.push((peer, parcel));
@@ -460,8 +436,6 @@ impl Planner<'_> {
         Ok(packed)
     }
 
-    /// Decides which of the messages for this shard's objects fit into their queues. Messages with
-    /// money get the free room first. Returns the replies that refuse the remaining messages.
     fn admit(&mut self) -> Vec<Credit> {
         if self.for_objects.is_empty() {
             return Vec::new();
@@ -485,7 +459,6 @@ impl Planner<'_> {
             if fits {
                 self.for_objects.push(credit);
             } else if !credit.is_reply() {
-                // The refusal is a reply from the object, which takes the money back to the sender.
                 let back = credit
                     .refused("shard_busy", "too many messages wait for this object and its shard");
                 self.add(back.payer, i128::from(back.amount.0).saturating_neg());
@@ -496,20 +469,18 @@ impl Planner<'_> {
         refused
     }
 
-    /// Returns `(peer, sent, received)` for each link that this cut changes. The two numbers are
-    /// the money that this cut sends to the peer and receives from it.
+    /// Returns `(peer, sent, received)` for each adjacent shard whose channels this cut changes.
+    /// The two numbers are the money that this cut sends to the peer and receives from it.
     fn turnover(&self) -> impl Iterator<Item = Result<(ShardAddress, u128, u128), CutError>> + '_ {
-        self.links.iter().map(|(peer, link)| {
-            let before = self.base.links.get(peer).copied().unwrap_or_default();
+        self.channels.iter().map(|(peer, pair)| {
+            let before = self.base.channels.get(peer).copied().unwrap_or_default();
             let grown = |now: &Channel, then: &Channel| {
                 now.sum.checked_sub(then.sum).ok_or(CutError::Overflow)
             };
-            Ok((*peer, grown(&link.sent, &before.sent)?, grown(&link.received, &before.received)?))
+            Ok((*peer, grown(&pair.sent, &before.sent)?, grown(&pair.received, &before.received)?))
         })
     }
 
-    /// Returns the sums of the money exchanged with other shards after this cut, by level of the
-    /// hierarchy.
     fn levels(&self, value: &CutValue) -> Result<SierpinskiClock, CutError> {
         let own = self.base.shard;
         let epochs: BTreeMap<ShardAddress, u64> =
@@ -518,10 +489,11 @@ impl Planner<'_> {
         for turnover in self.turnover() {
             let (peer, sent, received) = turnover?;
             levels.send(&own, &peer, sent).map_err(|_| CutError::Overflow)?;
-            // Record the peer's epoch only if this cut has consumed credits from the peer. The link
-            // also changes if this cut has only sent credits to it.
-            let before = self.base.links.get(&peer).map_or(0, |link| link.received.count);
-            let consumed = self.links.get(&peer).is_some_and(|link| link.received.count > before);
+            // Record the peer's epoch only if this cut has consumed credits from the peer. The pair
+            // of channels also changes if this cut has only sent credits to it.
+            let before = self.base.channels.get(&peer).map_or(0, |pair| pair.received.count);
+            let consumed =
+                self.channels.get(&peer).is_some_and(|pair| pair.received.count > before);
             let epoch = epochs.get(&peer).copied().filter(|_| consumed).unwrap_or(0);
             levels.receive(&own, &peer, received, epoch).map_err(|_| CutError::Overflow)?;
         }
@@ -539,7 +511,6 @@ impl Planner<'_> {
         let after = |changes: &[Change]| {
             let address = changes.first().map(|change| change.address).unwrap_or_default();
             let next_seq = changes.iter().map(|change| change.next_seq).max().unwrap_or_default();
-            // A payer's changes already include its old balance (see `Change::amount`).
             let before =
                 if next_seq == Seq(0) { self.base.account(&address) } else { Account::default() };
             let left = changes

@@ -1,5 +1,4 @@
-//! Stores a shard's accounts on disk, as a log of *rows* (key-value pairs in the store) that each
-//! hold many accounts. Cuts append to this log, and a node reads it when it starts.
+//! Stores a shard's accounts on disk, as a log of rows that each hold many accounts.
 //!
 //! The two simple layouts are too costly. One row per account would be rewritten with every payment
 //! of its owner, and a copy of all accounts is too large for one write set.
@@ -30,21 +29,18 @@ use smt_trie::Trie;
 use smt_types::{Address, Canonical};
 use std::collections::VecDeque;
 
-/// The number of accounts per row when a whole state is written at once.
 const PAGE_ACCOUNTS: usize = 1024;
 
 /// The minimum number of accounts that a cut sweeps. Without it, a lap in a quiet shard would take
 /// very many cuts, and the log would have as many rows.
 const SWEEP_MIN: usize = 64;
 
-/// The size limit for decoding a row, in bytes. It is far above what any cut writes.
 const ROW_BYTES_MAX: usize = 1 << 30;
 
-/// One of the two places in a store for the rows of accounts and objects.
+/// One of the two places in a store for the rows of accounts and objects, of which one is in use.
 ///
-/// One side is in use. State sync writes a new state to the other side, in as many write sets as it
-/// takes, and then one small write set switches sides. So a crash leaves either the old state or
-/// the new one.
+/// State sync writes a new state to the other side, in as many write sets as it takes, and then one
+/// small write set switches sides. So a crash leaves either the old state or the new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Side {
     #[default]
@@ -71,7 +67,6 @@ impl Side {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize,
 )]
 struct Cursor {
-    /// The number of complete laps.
     lap: u64,
     /// The first address that this lap has not passed.
     next: Address,
@@ -101,10 +96,8 @@ impl Cursor {
     }
 }
 
-/// The content of a row: the sweep's position after the row, and the accounts.
 type Row = (Cursor, Vec<(Address, Account)>);
 
-/// Returns the rows of one full lap over all accounts of `trie`.
 fn pages(trie: &Trie) -> impl Iterator<Item = Row> {
     let mut cursor = Cursor::default();
     std::iter::from_fn(move || {
@@ -117,19 +110,15 @@ fn pages(trie: &Trie) -> impl Iterator<Item = Row> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Extent {
     pub(crate) side: Side,
-    /// The number of the oldest row.
     first: u64,
-    /// The number of the next row to be written.
     end: u64,
 }
 
 impl Extent {
-    /// Returns the extent of the rows that [`Extent::bulk`] writes for this trie.
     pub(crate) fn whole(side: Side, trie: &Trie) -> Extent {
         Extent { side, first: 0, end: trie.len().div_ceil(PAGE_ACCOUNTS).max(1) as u64 }
     }
 
-    /// Returns the writes that store all accounts of `trie` as a new log on `side`.
     pub(crate) fn bulk(side: Side, trie: &Trie) -> impl Iterator<Item = Write> {
         (0u64..)
             .zip(pages(trie))
@@ -150,7 +139,6 @@ pub(crate) struct Saved {
 }
 
 impl Saved {
-    /// Describes the log that [`Extent::bulk`] writes for this trie.
     pub(crate) fn whole(trie: &Trie) -> Saved {
         Saved {
             extent: Extent::whole(Side::default(), trie),
@@ -191,9 +179,6 @@ impl Saved {
         }
     }
 
-    /// Reads the log from the store. Returns its summary, and the newest value of each account in
-    /// ascending order of address. Fails if a row is damaged, or if the stored rows are not exactly
-    /// those of `extent`.
     pub(crate) fn load(
         extent: Extent,
         reader: &dyn Reader,

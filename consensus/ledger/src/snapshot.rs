@@ -1,14 +1,11 @@
 //! A *snapshot* is a shard's whole state at one cut, in the form in which state sync transfers it.
 //! The receiver need not trust the peers that send it, only the shard's committees. The accounts
-//! and the objects' *rows* (key-value pairs) each have a Merkle trie, and are sent in *chunks* of
-//! consecutive leaves. A cut's *decision* is its value with a quorum of commit votes.
-//!
-//! The table lists the parts of a snapshot, and how each is verified.
+//! and the objects' rows each have a Merkle trie, and are sent in chunks of consecutive leaves.
 //!
 //! | part | verified by |
 //! | --- | --- |
 //! | [`Opening`]: the header, the parts of the state root, all channels | a quorum's signatures, the state root, and rebuilding the channels' two tries |
-//! | [`Head`]: an opening, the history, the decision | the history's commitment in the state root, and a quorum of commit votes |
+//! | [`Manifest`]: an opening, the history, the decision | the history's commitment in the state root, and a quorum of commit votes |
 //! | [`StateChunk`] of accounts or objects | its own path to the root of its trie (see [`smt_trie::Span`]); object rows by the hashes in their leaves |
 //! | [`Outbox`] and its [`Backlog`]: credits that another shard has not consumed yet | the outbox's hash chain, backwards from its end |
 //!
@@ -16,8 +13,8 @@
 //! knows what is missing, and [`Assembly`] also keeps their content and builds the ledger. Locks,
 //! votes and keys are not part of the state.
 //!
-//! A committee *closes* when a seat gets new keys. Once a committee is known to have closed, only
-//! its last header, the *closing header*, is accepted, because its old keys may have leaked since.
+//! Once a committee is known to have closed with a [hand-over](smt_types::HandOver), only its last
+//! header is accepted, because its old keys may have leaked since.
 //!
 //! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until
 //! [`ShardLedger::release`]. That costs the memory of the rows that have been replaced since, and
@@ -37,12 +34,12 @@ pub use held::Held;
 pub use unconsumed::{Backlog, Outbox};
 
 use crate::account::StateParts;
+use crate::channels::{ChannelPair, channel_roots};
 use crate::history;
-use crate::link::{Link, link_roots};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie::History;
 use smt_types::cut::Decision;
-use smt_types::header::{CertifiedHeader, HeaderError, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges, HeaderError};
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::{Checker, Digest, Epoch, Rules, ShardAddress, Succession};
 use std::collections::BTreeMap;
@@ -50,8 +47,8 @@ use std::collections::BTreeMap;
 #[cfg(doc)]
 use crate::ShardLedger;
 
-/// The maximum size of an encoded [`Head`], in bytes.
-pub const MAX_HEAD_BYTES: usize = MAX_MESSAGE_BYTES;
+/// The maximum size of an encoded [`Manifest`], in bytes.
+pub const MAX_MANIFEST_BYTES: usize = MAX_MESSAGE_BYTES;
 
 /// A certified header, with the components of its state root and the shard's channels to all other
 /// shards.
@@ -63,12 +60,12 @@ pub struct Opening {
     pub parts: StateParts,
     /// The outbox and the cursor for each adjacent shard, ascending by shard. `parts` commits to
     /// them through one trie of outboxes and one of cursors.
-    pub links: LinkChanges,
+    pub channels: ChannelChanges,
 }
 
 /// The beginning of a snapshot: everything but accounts and objects.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Head {
+pub struct Manifest {
     /// The header and the small parts of the state.
     pub opening: Opening,
     /// The compact form of the shard's history, which suffices to compute its root and append to
@@ -144,14 +141,11 @@ pub enum SnapshotError {
     Ledger(#[from] crate::LedgerError),
 }
 
-/// Fails with an error that names `part` unless the two hashes are equal.
 fn same(part: &'static str, got: Digest, want: Digest) -> Result<(), SnapshotError> {
     if got == want { Ok(()) } else { Err(SnapshotError::Part { part, got, want }) }
 }
 
-/// Verifies a header's signatures against the committee of its epoch. If that committee has closed,
-/// only its closing header is accepted. `succession` has the shard's known committees and the
-/// hand-overs between them.
+/// `succession` has the shard's known committees.
 fn verify_header(
     certified: &CertifiedHeader,
     succession: &Succession,
@@ -159,7 +153,6 @@ fn verify_header(
 ) -> Result<(), SnapshotError> {
     let header = &certified.header;
     let committee = succession.at(header.epoch);
-    // Look for the hand-over that has closed the committee of this epoch.
     match succession.hand_over_after(header.epoch) {
         Some(hand_over) if hand_over.header != *header => {
             Err(SnapshotError::Closed(hand_over.header.epoch))
@@ -202,21 +195,22 @@ impl Opening {
         let (header, parts) = (&self.certified.header, &self.parts);
         same("parts of the state", parts.digest(), header.state)?;
         let of_ledger = |source| crate::LedgerError::Accounts { shard: header.shard, source };
-        let (outbox, cursors) = link_roots(&self.links()).map_err(of_ledger)?;
+        let (outbox, cursors) = channel_roots(&self.channel_pairs()).map_err(of_ledger)?;
         same("outboxes", outbox, parts.outbox)?;
         same("cursors", cursors, parts.cursors)
     }
 
     /// Returns the outbox and the cursor for each adjacent shard.
     #[must_use]
-    pub fn links(&self) -> BTreeMap<ShardAddress, Link> {
-        let link =
-            |link: &LinkChange| (link.peer, Link { sent: link.sent, received: link.received });
-        self.links.0.iter().map(link).collect()
+    pub fn channel_pairs(&self) -> BTreeMap<ShardAddress, ChannelPair> {
+        let pair = |pair: &ChannelChange| {
+            (pair.peer, ChannelPair { sent: pair.sent, received: pair.received })
+        };
+        self.channels.0.iter().map(pair).collect()
     }
 }
 
-impl Head {
+impl Manifest {
     /// Verifies the opening as [`Opening::verify`] does, and then the history and the decision.
     ///
     /// # Errors

@@ -1,14 +1,12 @@
 //! Defines how the ledger is laid out in the store's columns, and reads and writes its small
-//! records. Cuts and `persist.rs` use these functions.
+//! records.
 //!
-//! A *peer* is another shard, and a `Link` is the state of the two channels between this shard and
-//! the peer. Accounts and objects have two sets of columns, called *sides*, so that state sync can
-//! fill one side while the other is in use. In the table, ‖ means concatenation.
+//! Accounts and objects have two sets of columns, one for each [`Side`].
 //!
 //! | column | key | value |
 //! | --- | --- | --- |
 //! | `Account` | see `saved.rs` | the log of accounts |
-//! | `Link` | peer: level u8, index u32 big endian | [`Link`] |
+//! | `Link` | peer: level u8, index u32 big endian | [`ChannelPair`] |
 //! | `Outbox` | destination as above, number of its last credit u64 big endian | a [`Parcel`](smt_types::credit::Parcel) |
 //! | `HistoryNode` | height u8, index u64 big endian | hash of that complete subtree of the history |
 //! | `Object` | object ‖ key | value |
@@ -20,8 +18,8 @@
 //! them from the store when it sends them.
 
 use crate::account::Account;
+use crate::channels::{ChannelPair, PAIR_BYTES};
 use crate::error::{LedgerError, read, wrong_key};
-use crate::link::{LINK_BYTES, Link};
 use crate::saved::{Extent, Saved, Side};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::{Column, Reader, Write};
@@ -31,7 +29,6 @@ use smt_types::clock::SierpinskiClock;
 use smt_types::{Address, Epoch, Limits, LogPoint, Rules, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Key of the one record in the meta column.
 const META_KEY: &[u8] = b"cut";
 
 /// The longest meta record, in bytes. The terms are, in order: the shard (5), the limits (37), the
@@ -48,12 +45,10 @@ pub(crate) struct Meta {
     pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
     pub(crate) history: History,
-    /// The sums of the money exchanged with other shards, for each level of triangles.
     pub(crate) levels: SierpinskiClock,
     /// The side in use, and the range of keys under which the accounts are stored.
     pub(crate) saved: Extent,
     pub(crate) rules: Rules,
-    /// The last entry of the operations' log that the cut includes.
     pub(crate) log: LogPoint,
 }
 
@@ -63,21 +58,18 @@ impl Meta {
     }
 }
 
-/// Returns the write that sets a key of the objects' state on `side`, or deletes the key if `value`
-/// is `None`.
 pub(crate) fn object_write(side: Side, (key, value): (Vec<u8>, Option<Vec<u8>>)) -> Write {
     Write { column: side.objects(), key, value }
 }
 
-/// Encodes a shard's address as a key of the `Link` column.
 fn peer_key(peer: ShardAddress) -> Vec<u8> {
     let mut key = vec![peer.level()];
     key.extend(peer.index().to_be_bytes());
     key
 }
 
-pub(crate) fn link_write(peer: ShardAddress, link: &Link) -> Write {
-    put(Column::Link, peer_key(peer), link)
+pub(crate) fn pair_write(peer: ShardAddress, pair: &ChannelPair) -> Write {
+    put(Column::Link, peer_key(peer), pair)
 }
 
 /// Reads the stored accounts of `shard`, ascending by address.
@@ -91,8 +83,6 @@ pub fn accounts(
     Ok(Saved::load(read_meta(shard, reader)?.saved, reader)?.1)
 }
 
-/// Reads the meta record. Fails if it is missing or damaged, or belongs to a shard other than
-/// `shard`.
 pub(crate) fn read_meta(shard: ShardAddress, reader: &dyn Reader) -> Result<Meta, LedgerError> {
     let meta = reader.get(Column::LedgerMeta, META_KEY).ok_or(LedgerError::Empty)?;
     let meta: Meta = read("meta", &meta, META_BYTES_MAX)?;
@@ -102,22 +92,20 @@ pub(crate) fn read_meta(shard: ShardAddress, reader: &dyn Reader) -> Result<Meta
     Ok(meta)
 }
 
-/// Reads the links of `shard`, by peer. Fails if a record is damaged, or if its key does not name
-/// another shard of the same level.
-pub(crate) fn read_links(
+/// Fails if a record is damaged, or if its key does not name another shard of the same level.
+pub(crate) fn read_channels(
     shard: ShardAddress,
     reader: &dyn Reader,
-) -> Result<BTreeMap<ShardAddress, Link>, LedgerError> {
-    let mut links = BTreeMap::new();
+) -> Result<BTreeMap<ShardAddress, ChannelPair>, LedgerError> {
+    let mut channels = BTreeMap::new();
     for (key, value) in stored::rows(reader, Column::Link, &[], &[]) {
         let peer = read_peer(&key).filter(|peer| peer.level() == shard.level() && *peer != shard);
-        let link: Link = read("link", &value, LINK_BYTES)?;
-        links.insert(peer.ok_or_else(|| wrong_key("link"))?, link);
+        let pair: ChannelPair = read("link", &value, PAIR_BYTES)?;
+        channels.insert(peer.ok_or_else(|| wrong_key("link"))?, pair);
     }
-    Ok(links)
+    Ok(channels)
 }
 
-/// Decodes a key that `peer_key` has encoded.
 fn read_peer(key: &[u8]) -> Option<ShardAddress> {
     let (level, index) = key.split_first()?;
     ShardAddress::new(*level, u32::from_be_bytes(index.try_into().ok()?))

@@ -1,5 +1,4 @@
-//! Builds a large trie with little temporary memory. The ledger uses this when it loads a whole
-//! state.
+//! Builds a large trie with little temporary memory.
 
 use smt_trie::{Key, Leaf, Settings, Trie, UpdateError};
 

@@ -6,7 +6,7 @@
 //! is certified. `ShardLedger::undo_to` applies them.
 
 use crate::account::Account;
-use crate::link::Link;
+use crate::channels::ChannelPair;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_consensus::stored;
@@ -15,11 +15,10 @@ use smt_types::{Address, Canonical as _, Epoch, ShardAddress};
 /// The values that a cut has replaced. `None` stands for something that did not exist.
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Undo {
-    /// The epoch of the cut.
     pub(crate) epoch: Epoch,
     pub(crate) accounts: Vec<(Address, Option<Account>)>,
     pub(crate) rows: Vec<(Vec<u8>, Option<Vec<u8>>)>,
-    pub(crate) links: Vec<(ShardAddress, Option<Link>)>,
+    pub(crate) channels: Vec<(ShardAddress, Option<ChannelPair>)>,
 }
 
 impl Undo {

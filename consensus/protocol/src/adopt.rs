@@ -1,18 +1,15 @@
 //! Builds the protocol's writes to the store for a replica that *adopts* the state of a later cut
-//! from its peers (state sync). The ledger writes the accounts and objects separately.
+//! from its peers (state sync).
 //!
 //! To continue from a cut that it has not executed, a replica needs three things:
 //!
-//! - The cut's *decision*, which is its value with a quorum of commit votes. The next cut's value
-//!   refers to the digest of this value.
+//! - The cut's [`Decision`]. The next cut's value refers to the digest of this value.
 //! - The cut's certified header.
 //! - The credits that the shard's outboxes still have to deliver.
 //!
 //! The replica's batches, its votes and everything else that it has signed stay unchanged in its
-//! store, and are never taken from peers. After these writes, [`Replica::recover`] rebuilds the
-//! state in memory, as at any start.
-//!
-//! [`Replica::recover`]: crate::Replica::recover
+//! store, and are never taken from peers. After these writes,
+//! [`Replica::recover`](crate::Replica::recover) rebuilds the state in memory.
 
 use crate::ports::{Column, Write};
 use crate::stored::{self, RemoteShard, StoredHeader};
@@ -31,19 +28,16 @@ pub fn cut(
 ) -> Vec<Write> {
     let CertifiedHeader { header, changes, .. } = certified;
     let (shard, epoch) = (header.shard, header.epoch);
-    // `signed` would be this replica's own signature, but it has not signed the header.
     let stored = StoredHeader { header: header.clone(), changes: changes.clone(), signed: None };
     let mut writes = vec![
         stored::put(Column::Cut, stored::epoch_key(epoch), decision),
         stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored),
         stored::put(Column::Header, stored::shard_number_key(shard, epoch.0), certified),
-        // Record which epochs and log entries this store has skipped.
         stored::put_gap(before, epoch),
         stored::put_fetched_position(decision.value.log.end.position),
     ];
-    // Store the peers' commit votes, as executing the cut would. A peer that restarts requests its
-    // newest vote, to detect whether its store has lost data. Leave out our own vote, because our
-    // record in `Column::Seen` must show only a vote that we cast while running on this store.
+    // Store the peers' commit votes, as executing the cut would. Leave out our own vote, because
+    // our record in `Column::Seen` must show only a vote that we cast while running on this store.
     let others = decision.commits.votes().filter(|vote| vote.replica != me);
     writes.extend(others.map(|vote| stored::put(Column::Seen, vec![vote.replica.0], &vote)));
     writes
@@ -61,7 +55,6 @@ pub fn outbox(
     shown_by: Option<&CertifiedHeader>,
 ) -> Vec<Write> {
     let key = stored::shard_key(destination);
-    // `Column::Other` has what this replica knows about each other shard.
     let mut writes = vec![stored::put(
         Column::Other,
         key.clone(),
@@ -78,7 +71,6 @@ pub fn outbox(
             stored::shard_number_key(shard, epoch.0),
             certified,
         ));
-        // Record in which epoch's header the outbox's newest change can be found.
         writes.push(stored::put(Column::LastChange, key, &epoch));
     }
     writes

@@ -1,17 +1,13 @@
 //! A shard's budget for running objects: two token buckets, one of fuel and one of bytes
-//! (protocol.md 9.7). The ledger charges the buckets as it runs the log, and the sequencer reads
-//! them to decide how much work to order.
+//! (protocol.md 9.7).
 //!
-//! The log consists of *entries*, and each entry lists *items*: operations, deliveries of messages
-//! and calls from the objects' queues. The *log's time* is the timestamp of its newest entry. As
-//! the log's time advances, both buckets refill at the rates in [`Budgets`], up to one second's
-//! worth. An item runs only while neither bucket is empty, and may overdraw them. So in t seconds
-//! of the log, items use at most the budget of t + 1 seconds plus one call.
+//! The *log's time* is the timestamp of its newest entry. As the log's time advances, both buckets
+//! refill at the rates in [`Budgets`], up to one second's worth. An item runs only while neither
+//! bucket is empty, and may overdraw them. So in t seconds of the log, items use at most the budget
+//! of t + 1 seconds plus one call.
 //!
 //! To give fuel and bytes a common measure, an amount is expressed as the time that its bucket
 //! needs to regain it, in nanoseconds.
-//!
-//! For example, at 100 million fuel per second, 1 million fuel is 10 ms.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::gas::BYTE_GAS;
@@ -77,16 +73,15 @@ impl Cost {
     }
 }
 
-/// One of the parties among which the sequencer divides the budget (protocol.md 9.8). Under load,
-/// each share gets a part in proportion to its *weight*. The weight of a share with an address is
-/// the number of storage units that the address holds.
+/// A *share*: one of the parties among which the sequencer divides the budget (protocol.md 9.8).
+/// Under load, each share gets a part in proportion to its *weight*. The weight of a share with an
+/// address is the number of storage units that the address holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Share {
     /// The deliveries of messages. They weigh as much as all shares with an address together.
     Deliveries,
-    /// The empty operations of confirmed reads. A confirmed read puts such an operation into the
-    /// log to make sure that its replica is up to date. This share weighs a quarter as much as the
-    /// deliveries.
+    /// The empty operations of [confirmed reads](crate::Input::Confirm). This share weighs a
+    /// quarter as much as the deliveries.
     Confirmations,
     /// The operations that a key pays for.
     Caller(Address),
@@ -108,7 +103,6 @@ impl Share {
         match *item {
             Item::Operation(ref signed) => of_lane(&signed.operation.lane_id()),
             Item::Deliver { .. } => Share::Deliveries,
-            // A `Due` item runs a call from an object's queue, or a step of its upgrade.
             Item::Due { object, .. } if !has_prices => Share::Members(object),
             Item::Due { object, call: UPGRADE_STEP } => Share::Upgrade(object),
             Item::Due { object, .. } => Share::Queue(object),
@@ -192,8 +186,7 @@ impl Budget {
     }
 
     /// Returns whether merely storing the next `entries`, without running any item, would overdraw
-    /// the byte bucket by more than [`overdraft_bytes`] at the time of the last entry. A replica
-    /// withholds its vote in that case.
+    /// the byte bucket by more than [`overdraft_bytes`] at the time of the last entry.
     pub fn is_overdrawn_by<'a>(
         mut self,
         entries: impl Iterator<Item = &'a Entry>,
@@ -212,9 +205,9 @@ impl Budget {
     }
 }
 
-/// Returns the number of bytes by which entries may overdraw the byte bucket and still get votes. An
-/// item is stored even if an empty bucket keeps it from running. So only withholding votes stops a
-/// Byzantine sequencer from filling the disks.
+/// Returns the number of bytes by which entries may overdraw the byte bucket and still get votes.
+/// An item is stored even if an empty bucket keeps it from running. So only withholding votes stops
+/// a Byzantine sequencer from filling the disks.
 ///
 /// An honest sequencer needs room for one item and for the entries that are on their way. No call
 /// runs until an overdraft is repaid, so a low rate allows little more.
@@ -223,7 +216,6 @@ pub fn overdraft_bytes(budgets: &Budgets) -> u64 {
     scale(budgets.bytes_per_second, 3, 2).saturating_add(ITEM_BYTES_MAX).min(OVERDRAFT_BYTES_MAX)
 }
 
-/// Returns the nanoseconds that a bucket needs to regain `amount` at the rate `per_second`.
 fn time_ns(amount: u64, per_second: u64) -> u64 {
     scale(amount, FULL_NS, per_second)
 }

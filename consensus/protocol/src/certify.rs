@@ -1,31 +1,16 @@
-//! Takes payments from their arrival at a gateway to finality (protocol.md 3). This file defines
-//! the state that a replica keeps for this, and the submodules in the table below handle the
-//! messages.
+//! Takes payments from their arrival at a gateway to finality (protocol.md 3).
 //!
 //! A gateway sends a batch of payments, and each replica votes with one bit per payment. A payment
-//! with a quorum (q) of votes is *certified*. Replicas then apply it and sign an *applied record*,
-//! and q such records make it *final*.
+//! with a quorum (q) of votes is *certified*. Replicas then apply it and sign an [`Applied`]
+//! record, and q such records make it final.
 //!
-//! - A *slot* is one sequence number (seq) of one payer. A voter *locks* the slot of each payment
-//!   that it accepts, and accepts no other payment there.
+//! - A voter *locks* the [`Slot`] of each payment that it accepts, and accepts no other payment
+//!   there.
 //! - A cut *passes* a slot when it moves the payer's next seq beyond it, either with a payment or
-//!   by declaring the slot *void*. Until then the slot is *open*.
+//!   by declaring the slot void. Until then the slot is *open*. It is *frozen* while a cut is
+//!   deciding between two payments there.
 //! - A batch is *live* while it is in memory. The *window* is the bounded set of live batches,
 //!   through which a replica votes and applies payments.
-//!
-//!
-//! | file | contains |
-//! | --- | --- |
-//! | [`mempool`] | the payments that wait at the gateway |
-//! | [`gateway`] | admission, making batches, retransmitting them |
-//! | [`thrifty`] | requesting a vote from only one voter of a triad |
-//! | [`voter`] | receiving a batch and voting on it |
-//! | [`locks`] | locks that get no certificate: they move to disk, or their payments are batched again |
-//! | [`settle`] | certificates, applying payments, applied records, finality |
-//! | [`contest`] | slots at which a payer has signed two payments; the cut decides them ([`crate::epoch`]) |
-//! | [`forget`] | evicting batches from the window, and rebuilding the window at a start |
-//! | [`shelf`] | the payments that the cut in progress names and the window lacks |
-//! | [`receipts`] | receipts for batches outside the window |
 //!
 //! Every vote, applied record and batch is synced to disk before it is sent.
 
@@ -67,18 +52,15 @@ pub(crate) type Position = (Digest, u16);
 #[derive(Clone, Debug)]
 pub(crate) struct BatchState {
     pub(crate) batch: Batch,
-    /// The ids and slots of the payments, computed once.
     pub(crate) ids: Vec<PaymentId>,
     pub(crate) slots: Vec<Slot>,
-    /// All known votes, including our own.
     pub(crate) votes: Certificate,
     /// The payments that have q votes or are in a decided cut.
     pub(crate) certified: Bitmap,
     /// The payments that are in decided cuts, and the epoch of the newest such cut.
     pub(crate) decided: Bitmap,
     pub(crate) decided_at: Epoch,
-    /// The payments whose slots a cut has passed. The cut may have included this payment, included
-    /// a conflicting one, or voided the slot.
+    /// The payments whose slots a cut has passed.
     pub(crate) passed: Bitmap,
     /// The applied record with the most bits from each replica, including our own.
     pub(crate) applied: BTreeMap<ReplicaIndex, Applied>,
@@ -86,7 +68,7 @@ pub(crate) struct BatchState {
     pub(crate) applied_here: Bitmap,
     /// The payments that have q applied records.
     pub(crate) finals: Bitmap,
-    /// The payments that this replica has voted for. Their slots are locked.
+    /// The payments that this replica has voted for.
     pub(crate) locked: Bitmap,
     /// Whether this replica has voted on the batch or never will. It never votes on a batch whose
     /// gateway has already used the same number for another batch.
@@ -95,14 +77,12 @@ pub(crate) struct BatchState {
     pub(crate) sent: Bitmap,
     /// Whether the uncertified payments have been returned to the mempool for a retry.
     pub(crate) returned: bool,
-    /// When the batch became live.
     pub(crate) since: u64,
     /// When the batch was first sent, if this replica is its gateway.
     pub(crate) opened_at: u64,
     /// The replica that was not asked to vote, if this replica is the gateway and has asked only
     /// one voter.
     pub(crate) spared: Option<thrifty::Spared>,
-    /// How often the batch has been retransmitted.
     pub(crate) resent: u32,
     /// When this replica last explained its refusals to the batch's gateway. If it refuses payments
     /// as already certified, it sends their certificates, and this time limits how often.
@@ -110,8 +90,6 @@ pub(crate) struct BatchState {
 }
 
 impl BatchState {
-    /// Creates the state of a batch that becomes live at `now`, with no votes yet. `payments` has
-    /// the ids and slots that were computed when the batch was verified.
     pub(crate) fn new(now: u64, batch: Batch, payments: BatchPayments) -> BatchState {
         let (count, BatchPayments { ids, slots, .. }) = (batch.header.count, payments);
         BatchState {
@@ -148,24 +126,20 @@ impl BatchState {
         !bits.without(&self.certified).without(&self.applied_here).is_empty()
     }
 
-    /// Returns the certified payments that this replica has applied.
     pub(crate) fn applied_bits(&self) -> Bitmap {
         self.certified.both(&self.applied_here)
     }
 
-    /// Returns the payment at `index` with its id and slot, in the form that the ledger expects.
     pub(crate) fn known(&self, index: u16) -> Option<Known<'_>> {
         let (signed, id, slot) = self.item(index)?;
         Some(Known { slot, id, payment: &signed.payment })
     }
 
-    /// Returns the signed payment at `index`, with its id and slot.
     pub(crate) fn item(&self, index: u16) -> Option<(&SignedPayment, PaymentId, Slot)> {
         let index = usize::from(index);
         Some((self.batch.payments.get(index)?, *self.ids.get(index)?, *self.slots.get(index)?))
     }
 
-    /// Loads the slots and accounts of the batch's payments into the processor's cache.
     pub(crate) fn prefetch(&self, slots: &Table<Slot, SlotState>, ledger: &dyn Ledger) {
         slots.prefetch_values(&self.slots, SlotState::touch);
         let both = self.slots.iter().zip(self.batch.payments.iter());
@@ -174,8 +148,6 @@ impl BatchState {
         ledger.prefetch(accounts.as_flattened());
     }
 
-    /// Rebuilds a replica's complete vote on this batch, whose header has the hash `digest`. A
-    /// `VotePart` omits the fields that are the same in all votes on a batch.
     pub(crate) fn vote_of(&self, digest: Digest, part: &VotePart) -> Vote {
         let header = &self.batch.header;
         part.on(header.committee, header.gateway, header.number, digest)
@@ -190,15 +162,14 @@ pub(crate) struct SlotState {
     /// The payment that is certified in the window or included in a cut, and its position.
     pub(crate) certified: Option<PaymentId>,
     pub(crate) certified_at: Option<Position>,
-    /// The payment that this replica has applied.
     pub(crate) applied: Option<PaymentId>,
     /// Whether the payee of the applied payment has been credited, on finality or by a cut.
     pub(crate) credited: bool,
     /// Whether a cut has passed the slot without a payment.
     pub(crate) void: bool,
-    /// Whether two different payments are certified at this slot. That happens only with more
-    /// faulty replicas than the committee tolerates. This replica then neither votes for nor
-    /// applies a payment at the slot.
+    /// Whether the slot is *forked*: two different payments are certified there. That happens only
+    /// with more faulty replicas than the committee tolerates. This replica then neither votes for
+    /// nor applies a payment at the slot.
     pub(crate) forked: bool,
     /// Every occurrence of this slot in a live batch, as (payment, batch, index) in ascending
     /// order. Usually there is just one.
@@ -215,8 +186,6 @@ impl SlotState {
             ^ self.positions.is_empty()
     }
 
-    /// Records that a live batch has a payment for this slot. Keeps `positions` sorted and free of
-    /// duplicates.
     pub(crate) fn add_position(&mut self, position: (PaymentId, Digest, u16)) {
         if let Err(at) = self.positions.binary_search(&position) {
             self.positions.insert(at, position);
@@ -230,14 +199,12 @@ impl SlotState {
     }
 }
 
-/// How many batches and payments one gateway has in the window.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Load {
     pub(crate) batches: usize,
     pub(crate) payments: usize,
 }
 
-/// A batch outside the window whose receipts may be incomplete.
 #[derive(Clone, Debug)]
 pub(crate) struct PendingReceipts {
     header: BatchHeader,
@@ -250,28 +217,19 @@ pub(crate) struct PendingReceipts {
     lacks_receipts: bool,
 }
 
-/// All certification state of one replica.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Certify {
     pub(crate) batches: BTreeMap<Digest, BatchState>,
     pub(crate) slots: Table<Slot, SlotState>,
-    /// The header digest of each live batch, by gateway and batch number.
     pub(crate) numbers: BTreeMap<(ReplicaIndex, BatchNumber), Digest>,
-    /// How much of the window each gateway occupies.
     pub(crate) load: BTreeMap<ReplicaIndex, Load>,
-    /// The payments that have been fetched for the cut in progress.
     pub(crate) shelf: shelf::Shelf,
-    /// The batches outside the window whose receipts may be incomplete.
     pub(crate) pending_receipts: BTreeMap<Digest, PendingReceipts>,
-    /// Those of them for which we may still owe an applied record.
+    /// The batches of `pending_receipts` for which we may still owe an applied record.
     pub(crate) unsigned: BTreeSet<Digest>,
-    /// The index of the payments that are in cuts.
     pub(crate) index: Index,
-    /// The number of this replica's next batch.
     pub(crate) next_number: BatchNumber,
-    /// The payments that wait at this gateway.
     pub(crate) mempool: mempool::Mempool,
-    /// When the timer that makes the next batches is due, if it is armed.
     pub(crate) flush_at: Option<u64>,
     /// A moving average of the time that a quorum takes to answer one of our batches.
     pub(crate) answer_us: u64,
@@ -286,38 +244,28 @@ pub(crate) struct Certify {
     pub(crate) work: VecDeque<Address>,
     /// The batches for which this replica may have to sign a new applied record.
     pub(crate) dirty: BTreeSet<Digest>,
-    /// The lowest epoch for which this replica has signed no report. Its applied records carry this
-    /// epoch.
+    /// The epoch that our applied records carry.
     pub(crate) open_epoch: Epoch,
-    /// The slots with two known payments. Both payments have been sent to the peers.
+    /// The contested slots, whose payments have been sent to the peers.
     pub(crate) contested: BTreeSet<Slot>,
     /// The payments for contested slots that this replica has learned outside of batches, at most
     /// two per slot, with the peer that sent the first.
     pub(crate) rivals: BTreeMap<Slot, (ReplicaIndex, Vec<SignedPayment>)>,
-    /// The contested slots that our reports for the next cut list. This replica neither votes nor
-    /// applies at them until it has executed that cut.
+    /// The contested slots that our reports for the next cut list.
     pub(crate) frozen: BTreeSet<Slot>,
-    /// The payers with locks that have not got a certificate in time.
     pub(crate) locks: locks::Locks,
-    /// The batches that a cut has listed. Only `Bug::ForgetLateBits` uses this, a deliberate bug
-    /// that tests switch on to check that the simulator catches it.
+    /// The batches that a cut has listed, only for `Bug::ForgetLateBits`.
     pub(crate) listed: BTreeSet<Digest>,
 }
 
 impl Certify {
-    /// Queues a payer whose next certified payment may have become applicable.
     pub(crate) fn queue_for_apply(&mut self, payer: Address) {
         if self.work.back() != Some(&payer) {
             self.work.push_back(payer);
         }
     }
 
-    /// Returns whether this replica should fetch a batch or its certificate. It should in three
-    /// cases:
-    ///
-    /// - It does not have the batch.
-    /// - Peers have applied payments of the batch that are neither certified nor applied here.
-    /// - It has locked a payment of the batch that is not certified yet.
+    /// Returns whether this replica should fetch a batch or its certificate.
     pub(crate) fn lacks(&self, reader: &dyn Reader, digest: &Digest) -> bool {
         let Some(state) = self.batches.get(digest) else {
             return !stored::has_batch(reader, digest);
@@ -326,9 +274,9 @@ impl Certify {
             || !state.locked.is_subset(&state.certified)
     }
 
-    /// Returns a position in the window at which payment `id` is certified. The same payment can be
-    /// in several batches. The position recorded for the slot is preferred if its batch is still
-    /// live, and otherwise the other batches are searched.
+    /// Returns a position in the window at which payment `id` is certified. The position recorded
+    /// for the slot is preferred if its batch is still live, and otherwise the other batches are
+    /// searched.
     pub(crate) fn certified_position(&self, slot: &Slot, id: &PaymentId) -> Option<Position> {
         let entry = self.slots.get(slot)?;
         let newest = entry.certified_at.filter(|(digest, _)| {
@@ -343,7 +291,6 @@ impl Certify {
         })
     }
 
-    /// Returns whether a payment has q applied records in any live batch.
     pub(crate) fn is_final(&self, slot: &Slot, id: &PaymentId) -> bool {
         self.slots.get(slot).is_some_and(|entry| {
             entry.positions.iter().any(|(other, digest, index)| {
@@ -353,8 +300,7 @@ impl Certify {
         })
     }
 
-    /// Records that payment `id` is applied at `slot`, in every batch that names the slot. The
-    /// batches that contain this payment are marked as needing a new applied record.
+    /// Records that payment `id` is applied at `slot`, in every batch that names the slot.
     pub(crate) fn mark_applied(&mut self, slot: &Slot, id: PaymentId) {
         let entry = self.slots.entry(*slot).or_default();
         entry.applied = Some(id);
@@ -372,7 +318,6 @@ impl Certify {
     /// Returns the payments that the next report lists: all that are applied here and are in no
     /// cut, even if an earlier cut included other payments of their batch.
     pub(crate) fn unjoined_bits(&self) -> Vec<BatchBits> {
-        // `planted(..)` is false except in tests that switch on a deliberate bug.
         let is_left_out =
             |header: &Digest| planted(Bug::ForgetLateBits) && self.listed.contains(header);
         let live = self.batches.iter().filter(|(header, _)| !is_left_out(header));
@@ -390,10 +335,9 @@ impl Certify {
         entries
     }
 
-    /// Implements [`Bug::UnionByCounts`], a deliberate bug that tests switch on to check that the
-    /// simulator catches it. For each gateway, this finds the highest batch number in `bits`. It
-    /// returns all locally certified payments of the batches up to that number, instead of exactly
-    /// the payments that `bits` lists.
+    /// Implements [`Bug::UnionByCounts`]. For each gateway, this finds the highest batch number in
+    /// `bits`. It returns all locally certified payments of the batches up to that number, instead
+    /// of exactly the payments that `bits` lists.
     pub(crate) fn bits_up_to_counts(&self, bits: &[BatchBits]) -> Vec<BatchBits> {
         let mut top: BTreeMap<ReplicaIndex, BatchNumber> = BTreeMap::new();
         for entry in bits {

@@ -20,7 +20,6 @@ use smt_types::credit::Channel;
 use smt_types::message::{Message, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The time between two cursors for one partner, in microseconds.
 const INTERVAL_US: u64 = 5_000_000;
 
 /// A channel is *unmatched* while the outbox has none of the partner's last so many cursors, which
@@ -43,12 +42,10 @@ impl PartnerEnd {
     }
 }
 
-/// The partner's end of the channel to each adjacent shard.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChannelEnds(pub(crate) BTreeMap<ShardAddress, PartnerEnd>);
 
 impl ChannelEnds {
-    /// Begins the comparisons at startup.
     pub(crate) fn start(&mut self, cx: &mut Cx<'_>) {
         let end = PartnerEnd { heard_at: cx.now, misses: VecDeque::new() };
         let adjacent = cx.id.network.routes.adjacent(cx.me().shard);
@@ -58,8 +55,8 @@ impl ChannelEnds {
         }
     }
 
-    /// Sends each partner our cursor after the newest executed cut. This needs neither a vote nor a
-    /// certified header, because dishonest seats can take both away.
+    /// Sending cursors needs neither a vote nor a certified header, because dishonest seats can
+    /// take both away.
     pub(crate) fn send_cursors(&self, cx: &mut Cx<'_>) {
         cx.arm(INTERVAL_US, Timer::Cursors);
         let me = cx.me();
@@ -68,8 +65,6 @@ impl ChannelEnds {
         }
     }
 
-    /// Looks for a partner's cursor in our outbox, and reports when the channel becomes unmatched
-    /// or matches again.
     pub(crate) fn on_cursor(&mut self, cx: &mut Cx<'_>, from: NodeId, cursor: Channel) {
         let Some(end) = self.0.get_mut(&from.shard).filter(|_| from.replica == cx.me().replica)
         else {

@@ -1,9 +1,9 @@
 //! A replica's Lamport clock and hybrid logical clock, and the limits on the stamps that may
 //! advance them (protocol.md 5.5).
 //!
-//! A *stamp* is the pair of both clock values on a record. To *merge* a stamp is to advance the
-//! clocks to it, so that later stamps are higher. A replica that merged a stamp from the far future
-//! would issue stamps that its peers refuse. So [`Clocks::merge`] accepts only a [`Checked`] stamp.
+//! To merge a [`Stamp`] is to advance the clocks to it, so that later stamps are higher. A replica
+//! that merged a stamp from the far future would issue stamps that its peers refuse. So
+//! [`Clocks::merge`] accepts only a [`Checked`] stamp.
 //!
 //! Normally a stamp passes the check if it is at most a few seconds ahead of the wall clock.
 //!
@@ -17,8 +17,6 @@
 //! - Any other stamp may exceed the shard's time by [`STEP_US`].
 //!
 //! The wall clock runs faster than that, so it eventually catches up.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
@@ -32,7 +30,7 @@ use smt_types::{DenseTime, HybridClock, Lamport};
 /// this leaves room for many stamps.
 const STEP_US: u64 = 4_000;
 
-/// The two clock values on a record.
+/// A *stamp*: the two clock values on a record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stamp {
     pub(crate) lamport: Lamport,
@@ -44,17 +42,14 @@ impl Stamp {
         Stamp { lamport, dense }
     }
 
-    /// Returns the lowest stamp with the time `time_us`.
     pub(crate) fn at(time_us: u64) -> Stamp {
         Stamp::new(Lamport(0), DenseTime { time_us, ..DenseTime::ZERO })
     }
 
-    /// Returns the maximum of both stamps, taken separately for each clock.
     pub(crate) fn join(self, other: Stamp) -> Stamp {
         Stamp { lamport: self.lamport.max(other.lamport), dense: self.dense.max(other.dense) }
     }
 
-    /// Returns whether both clock values are higher than those of `other`.
     pub(crate) fn is_above(self, other: Stamp) -> bool {
         self.lamport > other.lamport && self.dense > other.dense
     }
@@ -94,7 +89,6 @@ pub(crate) enum Limit {
     Value(Stamp),
 }
 
-/// All clocks of one replica.
 #[derive(Clone, Debug)]
 pub(crate) struct Clocks {
     lamport: Lamport,
@@ -102,35 +96,28 @@ pub(crate) struct Clocks {
     /// The height (`Stamp::height`) of the highest known stamp that a quorum of this shard has
     /// signed for a cut. This replica need not have executed that cut yet.
     agreed_us: u64,
-    /// The time in the stamp of the newest executed cut, in microseconds.
     cut_us: u64,
-    /// When this replica executed that cut, or when it restarted if that was later.
+    /// When this replica executed the newest cut, or when it restarted if that was later.
     executed_at: u64,
-    /// The length of an epoch.
     epoch_us: u64,
 }
 
 impl Clocks {
-    /// Creates the clocks of a replica whose newest cut has the time `cut_us`.
     pub(crate) fn new(node: NodeId, cut_us: u64, epoch_us: u64) -> Clocks {
         let hybrid = HybridClock::new(node.shard.index(), node.replica.0);
         Clocks { lamport: Lamport(0), hybrid, agreed_us: cut_us, cut_us, executed_at: 0, epoch_us }
     }
 
-    /// Switches to stamping as `node`, after the replica has gained or lost a seat.
     pub(crate) fn move_to(&mut self, node: NodeId) {
         let last = self.hybrid.last();
         self.hybrid = HybridClock::new(node.shard.index(), node.replica.0);
-        // `resume` makes all later stamps exceed the given one.
         self.hybrid.resume(&last);
     }
 
-    /// Returns the highest stamp that this replica has issued or merged.
     pub(crate) fn last(&self) -> Stamp {
         Stamp::new(self.lamport, self.hybrid.last())
     }
 
-    /// Returns the time in the stamp of the newest executed cut, in microseconds.
     pub(crate) fn cut_us(&self) -> u64 {
         self.cut_us
     }
@@ -151,7 +138,6 @@ impl Clocks {
         Stamp::at(self.paced_us(now, if planted(Bug::TimeStandsStill) { 0 } else { 2 }))
     }
 
-    /// Issues the next stamp. Returns `None` if the Lamport clock would overflow.
     pub(crate) fn stamp(&mut self, now: u64) -> Option<Stamp> {
         self.lamport = self.lamport.tick().ok()?;
         Some(Stamp::new(self.lamport, self.hybrid.stamp(now)))
@@ -172,9 +158,8 @@ impl Clocks {
     /// Returns the stamp as checked, or `None` if it is further ahead than `limit` allows.
     pub(crate) fn check(&self, now: u64, limit: Limit, stamp: Stamp) -> Option<Checked> {
         let step = if planted(Bug::MovingClockLimit) { MAX_DRIFT_US } else { STEP_US };
-        // The stamp passes if it is at most `drift_us` ahead of the wall clock. It also passes if
-        // it is at most `step_us` above the shard's time or above `causes_us`. `MAX_DRIFT_US` is
-        // the tolerated error of a wall clock, five seconds.
+        // The stamp passes if it is at most `drift_us` ahead of the wall clock, or at most
+        // `step_us` above the shard's time or `causes_us`.
         let (drift_us, causes_us, step_us) = match limit {
             Limit::Vote => (MAX_DRIFT_US, 0, step),
             Limit::Merge => (MAX_DRIFT_US / 2, 0, step / 2),
@@ -189,7 +174,6 @@ impl Clocks {
         (stamp.height() <= latest).then_some(Checked(stamp))
     }
 
-    /// Merges a stamp unless it is too far ahead.
     pub(crate) fn merge_within(&mut self, now: u64, limit: Limit, stamp: Stamp) {
         if let Some(checked) = self.check(now, limit, stamp) {
             self.merge(checked);
@@ -209,14 +193,11 @@ impl Clocks {
         Checked(stamp)
     }
 
-    /// Records the stamp of a certified header of this shard. A quorum has signed it, so stamps up
-    /// to it are accepted from now on.
+    /// A quorum has signed the header, so stamps up to it are accepted from now on.
     pub(crate) fn see_header(&mut self, CertifiedHeader { header, .. }: &CertifiedHeader) {
         self.agreed_us = self.agreed_us.max(Stamp::new(header.lamport, header.dense).height());
     }
 
-    /// Advances the clocks to a cut that has just been executed, or that is the newest in the store
-    /// at startup.
     pub(crate) fn execute(&mut self, now: u64, decision: &Decision) {
         let checked = self.see_decision(decision);
         self.merge(checked);

@@ -84,8 +84,8 @@ pub struct Params {
     /// predecessor is small. The wait is scaled up with the number and the size of the predecessors
     /// that still lack votes.
     pub answer_wait_us: u64,
-    /// The maximum number of batches in a replica's window, the batches that it keeps in memory to
-    /// vote on and apply. Each gateway gets an equal share.
+    /// The maximum number of batches in a replica's [window](crate::certify). Each gateway gets an
+    /// equal share.
     pub window_batches: usize,
     /// The maximum number of payments in a replica's window. Each gateway gets an equal share.
     pub window_payments: usize,

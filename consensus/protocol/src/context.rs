@@ -1,9 +1,8 @@
 //! The state that all parts of a replica share: its [`Identity`], its [`RightToVote`] and its
-//! [`Timers`]. The parts are the modules for payments, cuts, credits and the log.
+//! [`Timers`].
 //!
-//! The *driver*, which is the node or the simulator, runs a replica in *steps*, one for each input.
-//! Every handler gets the context of the current step ([`Cx`]), through which it reads the store,
-//! queues writes and sends messages.
+//! Every handler gets the context of the current [step](crate::effect), a [`Cx`], through which it
+//! reads the store, queues writes and sends messages.
 //!
 //! q is the size of a quorum.
 
@@ -33,14 +32,12 @@ pub(crate) struct Identity {
     pub(crate) node: NodeId,
     pub(crate) network: Arc<Network>,
     pub(crate) committee: Arc<Committee>,
-    /// The shard's committees up to the current one.
     pub(crate) succession: Succession,
     pub(crate) params: Params,
     pub(crate) signer: Box<dyn Signer>,
 }
 
 impl Identity {
-    /// Returns the id of a replica of our own shard.
     pub(crate) fn peer(&self, replica: ReplicaIndex) -> NodeId {
         NodeId { shard: self.node.shard, replica }
     }
@@ -52,8 +49,7 @@ impl Identity {
         NodeId { shard: committee.shard(), replica: ReplicaIndex(u8::try_from(index).unwrap_or(0)) }
     }
 
-    /// Builds the request that asks peers for the newest records that this replica has signed. The
-    /// replica compares the answers with its store to detect lost data.
+    /// Builds the request for the newest records that this replica has signed.
     ///
     /// Only members of the same committee answer. So the request names the committee, unless that
     /// is the genesis committee.
@@ -65,7 +61,6 @@ impl Identity {
         }
     }
 
-    /// Returns the request for the hand-overs of the current committee and later ones.
     pub(crate) fn ask_hand_overs(&self) -> Ask {
         Ask::HandOvers(Bounded::truncated(vec![(self.node.shard, self.committee.since())]))
     }
@@ -90,7 +85,6 @@ impl Identity {
         self.committee.quorum() <= 2
     }
 
-    /// Returns one member's equal share of a limit that applies to the whole shard.
     pub(crate) fn share_of(&self, whole: usize) -> usize {
         whole.checked_div(self.committee.size()).unwrap_or(whole)
     }
@@ -112,7 +106,6 @@ impl Identity {
     /// of whatever the timer is for.
     pub(crate) fn jitter(&self, subject: &Digest, base: u64) -> u64 {
         let byte = subject.0.get(usize::from(self.node.replica.0) % 32).copied().unwrap_or(0);
-        // Mix in the replica's index, spread over the byte by an odd multiplier.
         let share = u64::from(byte ^ self.node.replica.0.wrapping_mul(0x9d));
         (base / 4).saturating_mul(3).saturating_add((base / 2).saturating_mul(share) / 255)
     }
@@ -131,7 +124,6 @@ pub enum Voting {
     No(String),
 }
 
-/// The conditions that decide whether this replica may sign.
 #[derive(Clone, Debug)]
 pub(crate) struct RightToVote {
     pub(crate) voting: Voting,
@@ -142,14 +134,12 @@ pub(crate) struct RightToVote {
     /// Whether this replica's seat is getting new keys in a reconfiguration in which it has no
     /// vote. Nothing is signed then.
     pub(crate) is_left_out: bool,
-    /// Whether the committee is about to hand over to the next, and this replica has reported for
-    /// the committee's last cut or has executed that cut. The replica then still signs what that
-    /// cut needs, but nothing new for payments or the log.
+    /// Whether this replica has reported for its committee's last cut or has executed it. It then
+    /// signs nothing new for payments or the log.
     pub(crate) is_closing: bool,
 }
 
 impl RightToVote {
-    /// Returns whether no condition keeps the replica from signing.
     pub(crate) fn allows_signing(&self) -> bool {
         self.voting == Voting::Yes
             && self.clock.allows_signing()
@@ -157,8 +147,7 @@ impl RightToVote {
             && !self.is_left_out
     }
 
-    /// Stops voting for as long as this process runs. Returns `false` if voting had been stopped
-    /// already.
+    /// Stops voting until the next restart. Returns `false` if voting had been stopped already.
     pub(crate) fn step_back(&mut self, reason: &str) -> bool {
         let is_first_stop = !matches!(self.voting, Voting::No(_));
         if is_first_stop {
@@ -224,7 +213,7 @@ pub(crate) enum Timer {
     Cursors,
 }
 
-/// How late a timer with slack (`Timer::has_slack`) may fire, in microseconds.
+/// How late a timer with slack may fire, in microseconds.
 const SLACK_US: u64 = 20_000;
 
 impl Timer {
@@ -236,12 +225,9 @@ impl Timer {
     }
 }
 
-/// All timers of a replica.
 #[derive(Clone, Debug)]
 pub(crate) struct Timers {
-    /// The timers with their deadlines, earliest first.
     armed: BTreeSet<(u64, Timer)>,
-    /// When the replica next requests whatever it is missing.
     ask_at: u64,
 }
 
@@ -252,8 +238,7 @@ impl Default for Timers {
 }
 
 impl Timers {
-    /// Returns the latest time at which the driver must run the next step. That is the earliest
-    /// deadline, where a timer with slack counts as `SLACK_US` later.
+    /// Returns the earliest deadline, where a timer with slack counts as `SLACK_US` later.
     pub(crate) fn next_at(&self) -> Option<u64> {
         let latest = self.armed.first()?.0.saturating_add(SLACK_US);
         let strict = self
@@ -264,7 +249,6 @@ impl Timers {
         Some(strict.map_or(latest, |(at, _)| *at))
     }
 
-    /// Removes and returns the earliest timer that is due.
     pub(crate) fn pop_due(&mut self, now: u64) -> Option<Timer> {
         if self.armed.first()?.0 > now {
             return None;
@@ -287,7 +271,7 @@ impl Timers {
 /// The context of one step: everything that a part of the replica works with, apart from its own
 /// state.
 pub(crate) struct Cx<'a> {
-    /// The current time on the driver's clock, in microseconds.
+    /// The driver's clock, in microseconds.
     pub(crate) now: u64,
     /// The store, as earlier steps have left it. The writes of this step are not visible yet.
     pub(crate) reader: &'a dyn Reader,
@@ -298,13 +282,10 @@ pub(crate) struct Cx<'a> {
     pub(crate) timers: &'a mut Timers,
     pub(crate) round_trips: &'a mut RoundTrips,
     pub(crate) right: &'a mut RightToVote,
-    /// The replicas against which evidence is stored, each with the kind of evidence, so that no
-    /// pair is recorded twice.
     pub(crate) misbehaviour: &'a mut BTreeSet<(ReplicaIndex, &'static str)>,
 }
 
 impl Cx<'_> {
-    /// Returns this replica's id.
     pub(crate) fn me(&self) -> NodeId {
         self.id.node
     }
@@ -318,7 +299,6 @@ impl Cx<'_> {
         self.effects.sync = true;
     }
 
-    /// Queues an effect, which the driver carries out after it has committed this step's writes.
     pub(crate) fn out(&mut self, effect: Effect) {
         self.effects.out.push(effect);
     }
@@ -335,8 +315,6 @@ impl Cx<'_> {
         self.out(Effect::Event(event));
     }
 
-    /// Looks up which batch has this number at this gateway in the current committee, and returns
-    /// the digest of its header.
     pub(crate) fn numbered(&self, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
         stored::number(self.reader, self.id.committee.since(), gateway, number)
     }
@@ -359,7 +337,6 @@ impl Cx<'_> {
         slot.seq < self.ledger.cut_seq(&slot.payer)
     }
 
-    /// Returns the highest known batch number of a gateway in the current committee.
     pub(crate) fn newest_number(&self, gateway: ReplicaIndex) -> Option<BatchNumber> {
         stored::newest_number(self.reader, self.id.committee.since(), gateway)
     }
@@ -369,12 +346,10 @@ impl Cx<'_> {
         self.effects.ignored = Some(reason);
     }
 
-    /// Returns the committee's round trip, as this replica measures it.
     pub(crate) fn round_trip(&self) -> RoundTrip {
         self.round_trips.of_committee()
     }
 
-    /// Returns the timeout of kind `wait` for the committee's current round trip, in microseconds.
     pub(crate) fn wait_us(&self, wait: Wait) -> u64 {
         self.round_trip().wait_us(wait)
     }
@@ -384,13 +359,12 @@ impl Cx<'_> {
         self.timers.armed.insert((self.now.saturating_add(wait), timer));
     }
 
-    /// Removes a timer that is armed for the time `due`, to save a needless wake-up.
     pub(crate) fn disarm(&mut self, due: u64, timer: Timer) {
         self.timers.armed.remove(&(due, timer));
     }
 
-    /// Reschedules a timer that has at most one deadline, which the caller keeps in `due`. The new
-    /// deadline is `wait` microseconds from now, and `None` cancels the timer.
+    /// Moves a timer whose only deadline is `due` to `wait` microseconds from now. `None` cancels
+    /// it.
     pub(crate) fn rearm(&mut self, due: &mut Option<u64>, wait: Option<u64>, timer: Timer) {
         if let Some(old) = std::mem::replace(due, wait.map(|wait| self.now.saturating_add(wait))) {
             self.disarm(old, timer);
@@ -424,8 +398,7 @@ impl Cx<'_> {
         match &self.right.voting {
             Voting::No(reason) => Some(reason.clone()),
             _ if self.right.clock.allows_signing() => None,
-            // Our clock is not confirmed. If the peers disagree with it, describe the difference.
-            // If they have merely not answered yet, clients may wait.
+            // If the peers have merely not answered yet, clients may wait.
             _ => Some(self.right.clock.status()).filter(ClockStatus::is_wrong)?.difference(),
         }
     }
@@ -437,7 +410,6 @@ impl Cx<'_> {
         self.is_voting() && !self.right.is_closing
     }
 
-    /// Stops voting until the next restart.
     pub(crate) fn step_back(&mut self, reason: String) {
         if self.right.step_back(&reason) {
             self.event(Event::NotVoting(reason));
@@ -465,7 +437,6 @@ impl Cx<'_> {
         self.step_back(reason);
     }
 
-    /// Loads from the store which members of the current committee there is evidence against.
     pub(crate) fn restore_misbehaviour(&mut self) {
         let evidence = stored::evidence(self.reader)
             .into_iter()

@@ -7,8 +7,7 @@
 //! commit is atomic, and is synced to disk if `sync` is set. Several steps may share one commit
 //! (group commit), if all their effects wait for it.
 //!
-//! The only exception is the index by which queries find payments. No message depends on that
-//! index, so its writes may be committed later ([`crate::index::is_deferrable`]).
+//! Only the writes of the queries' index may be committed later ([`crate::index::is_deferrable`]).
 
 use crate::executor::{Job, Results};
 use crate::ports::Write;
@@ -35,7 +34,7 @@ pub enum Input {
     Message(NodeId, VerifiedMessage),
     /// A client's operation on a shared object; its signature has been checked.
     Operate(Token, Verified<SignedOperation>),
-    /// A client requests a confirmed read, which must see all earlier operations. Once this input
+    /// A client requests a *confirmed read*, which must see all earlier operations. Once this input
     /// is answered, the replica's state includes every operation whose result any client had
     /// received before the request.
     Confirm(Token),
@@ -228,8 +227,8 @@ pub enum Unordered {
          a node with a longer history"
     )]
     Forgotten,
-    /// The operation has not run and never will, because the *log's time*, which is the time of the
-    /// last entry that has run, is past the operation's expiry.
+    /// The operation has not run and never will, because the [log's time](crate::budget) is past
+    /// the operation's expiry.
     #[error("the operation has expired without running, and will never run")]
     NeverRan,
     /// The operation has expired by this replica's clock, but not yet by the log's time. Advance

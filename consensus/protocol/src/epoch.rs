@@ -3,34 +3,16 @@
 //!
 //! A cut takes four steps:
 //!
-//! 1. Each replica signs a *report* of what it has applied.
-//! 2. The proposer of the current *view* merges a quorum (q) of reports into the *value* of the
-//!    cut.
-//! 3. Two rounds of votes, prepare and commit, turn that value into a *decision*.
-//! 4. Each replica executes the decision and signs the resulting snapshot *header*.
+//! 1. Each replica signs a [`Report`] of what it has applied.
+//! 2. The proposer of the current [`View`] merges a quorum (q) of reports into a [`CutValue`].
+//! 3. Two rounds of votes, prepare and commit, turn that value into a [`Decision`].
+//! 4. Each replica executes the decision and signs the resulting snapshot header.
 //!
-//! The *cut in progress* is the cut after the newest executed cut. Reports and values *name*
-//! batches, credits and log entries by their digests, so a replica may have to fetch that data.
+//! The *cut in progress* is the cut after the newest executed cut. Reports and values name batches,
+//! credits and log entries by their digests, so a replica may have to fetch that data.
 //!
-//! A cut can *announce* a *reconfiguration*, a change of keys, rules or budgets that takes effect
-//! after the following cut. With new keys, that following cut is the committee's last, and is
-//! called its *closing* cut.
-//!
-//! This file has the state that the submodules share, and the queries about it.
-//!
-//! | file | contains |
-//! | --- | --- |
-//! | [`report`] | signing and receiving reports |
-//! | [`union`], [`value`] | deriving a value from reports, and validating a proposed one |
-//! | [`vote_keeper`] | counting votes and tracking views |
-//! | [`agree`] | proposals and the two phases |
-//! | [`views`] | view timeouts and view changes |
-//! | [`unlock`] | deciding slots at which a payer has signed two payments |
-//! | [`execute`] | applying a decided cut to the ledger |
-//! | [`header`] | signing and certifying the snapshot header |
-//! | [`close`] | new keys for a seat, new rules |
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! A cut can announce a [`Reconfiguration`], which takes effect after the following cut. With new
+//! keys, that following cut is the committee's last, and is called its *closing* cut.
 
 pub(crate) mod agree;
 pub(crate) mod close;
@@ -44,19 +26,19 @@ pub(crate) mod views;
 pub mod vote_keeper;
 
 use crate::certify::Certify;
+use crate::channels::{Named, is_source};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::fetch::{Fetcher, Missing};
 use crate::index::UnindexedCut;
-use crate::links::{Named, is_source};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::cut::{CutVote, Decision, Phase, Proposal};
 use smt_types::evidence::SignedHeader;
-use smt_types::header::LinkChanges;
+use smt_types::header::ChannelChanges;
 use smt_types::hierarchy::is_ahead;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{BatchBits, Report};
@@ -71,13 +53,11 @@ use vote_keeper::VoteKeeper;
 /// that is further behind has lost its quorum anyway.
 const OPEN_HEADERS_MAX: usize = 256;
 
-/// The timing of the current view.
 #[derive(Clone, Copy, Debug, Default)]
 struct ViewTimer {
     /// When a quorum reached the view. The timeout starts then, because no proposal was possible
     /// before.
     quorum_at: Option<u64>,
-    /// When this replica last sent its messages for the view.
     sent_at: u64,
     /// When [`Timer::View`] is due. A view timer that fires earlier is stale.
     due: u64,
@@ -87,12 +67,10 @@ struct ViewTimer {
 #[derive(Clone, Debug)]
 pub(crate) struct OpenHeader {
     pub(crate) header: SnapshotHeader,
-    /// The channels with other shards that the header lists, normally those that its cut changed.
-    pub(crate) changes: LinkChanges,
+    pub(crate) changes: ChannelChanges,
     /// The header with our signature, or `None` if this replica was not allowed to sign.
     pub(crate) signed: Option<SignedHeader>,
     /// The payments of the header's cut, each with its batch's digest and its index in that batch.
-    /// Clients are notified of them once the header is certified.
     pub(crate) joined: Vec<(PaymentId, (Digest, u16))>,
     /// When the header's cut was executed. Signatures are not requested right after that, because
     /// they are probably in flight.
@@ -111,14 +89,12 @@ impl From<stored::StoredHeader> for OpenHeader {
     }
 }
 
-/// All state of the epoch cut.
 #[derive(Clone, Debug)]
 pub(crate) struct EpochState {
     /// The epoch of the newest executed cut.
     pub(crate) decided: Epoch,
-    /// The digest of the newest executed cut's value.
+    /// The digest of its value.
     pub(crate) base: Digest,
-    /// The header of the newest executed cut.
     pub(crate) header: SnapshotHeader,
     /// When this replica last signed its first report of an epoch, or when it started.
     pub(crate) last_report_at: u64,
@@ -127,28 +103,22 @@ pub(crate) struct EpochState {
     /// again.
     early_cuts_drained_at: u64,
     view_timer: ViewTimer,
-    /// The votes and views of the cut in progress.
     pub(crate) keeper: VoteKeeper,
-    /// Each replica's newest report for the cut in progress.
     pub(crate) reports: BTreeMap<ReplicaIndex, Report>,
     /// The reports for the cut after the one in progress, from replicas that are ahead of us.
     pub(crate) early: BTreeMap<ReplicaIndex, Report>,
-    /// The proposal of each view of the cut in progress. It has not necessarily been validated.
+    /// The proposal of each view, which has not necessarily been validated.
     pub(crate) proposals: BTreeMap<View, Proposal>,
-    /// The known values for the cut in progress, by digest. Votes carry only the digest.
     pub(crate) values: BTreeMap<Digest, CutValue>,
     /// A decided value that is not executed yet.
     pub(crate) decision: Option<Decision>,
-    /// The payments and credits of the decided cut, while the ledger is executing that cut. They go
-    /// into the index for queries afterwards. This is `None` while a decided cut still waits for
-    /// missing data.
+    /// The payments and credits of the decided cut, while the ledger is executing that cut. This is
+    /// `None` while a decided cut still waits for missing data.
     executing: Option<UnindexedCut>,
     /// The newest epoch that a peer claims to be decided. It is beyond the cut in progress only if
     /// a certified header proves that.
     pub(crate) claimed: Epoch,
-    /// The newest epoch for which this replica has seen a certified header.
     pub(crate) newest_certified: Epoch,
-    /// Whether [`Timer::Propose`] is armed.
     pub(crate) propose_armed: bool,
     /// The time before which the proposer does not check the reports again, unless a new one
     /// arrives.
@@ -161,17 +131,11 @@ pub(crate) struct EpochState {
     /// The last view whose value has been checked in full, so that a wrong one is not checked
     /// again.
     judged: Option<View>,
-    /// Our headers that lack a quorum of signatures.
     pub(crate) open_headers: BTreeMap<Epoch, OpenHeader>,
-    /// The other members' signatures of headers, by epoch.
     pub(crate) header_signatures: BTreeMap<Epoch, BTreeMap<ReplicaIndex, SignedHeader>>,
-    /// The epochs of certified headers that this replica will publish unless another replica does
-    /// so first.
     pub(crate) unpublished: BTreeSet<Epoch>,
-    /// The reconfigurations that this replica's operator approves.
     pub(crate) approved: Vec<Reconfiguration>,
-    /// The epoch and the approvals of each member's newest report. They are kept only to inform
-    /// operators.
+    /// The epoch and the approvals of each member's newest report.
     pub(crate) reported: BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)>,
     /// When each member, including this replica, last sent a report, even one that was too late for
     /// its cut. Members retransmit their reports until the cut is decided, so this tells which of
@@ -180,9 +144,7 @@ pub(crate) struct EpochState {
     /// When each peer last sent a report for a recent cut. A proposer waits only for these peers,
     /// because one that is replaying an outage cannot report for the current cut in time.
     kept_up_at: BTreeMap<ReplicaIndex, u64>,
-    /// The reconfiguration that a cut has announced and that has not taken effect yet.
     pub(crate) announced: Option<Reconfiguration>,
-    /// Whether a fork has stopped the shard's cuts.
     pub(crate) forked: bool,
     /// Whether this replica's state differs from the one that a quorum has agreed on. If so, it
     /// signs no more headers.
@@ -190,7 +152,6 @@ pub(crate) struct EpochState {
 }
 
 impl EpochState {
-    /// Creates the state of a shard that has made no cut yet. `header` is its genesis header.
     pub(crate) fn genesis(header: SnapshotHeader, keeper: VoteKeeper, now: u64) -> EpochState {
         EpochState {
             decided: Epoch(0),
@@ -226,26 +187,21 @@ impl EpochState {
         }
     }
 
-    /// Returns the epoch of the cut in progress.
     pub(crate) fn current(&self) -> Epoch {
         Epoch(self.decided.0.saturating_add(1))
     }
 
-    /// Returns the lowest epoch for which this replica, `me`, has signed no report.
     fn open_epoch(&self, me: ReplicaIndex) -> Epoch {
         let is_closed = self.reports.contains_key(&me) && !planted(Bug::KeepEpochOpen);
         Epoch(self.current().0.saturating_add(u64::from(is_closed)))
     }
 
-    /// Resets the state for the next cut. The reports that arrived early for that cut become its
-    /// first reports.
     fn begin_next(&mut self, id: &Identity) {
         self.keeper.clear();
         self.view_timer = ViewTimer::default();
         let mut reports = std::mem::take(&mut self.early);
         // Drop the reports that cannot be part of this cut, because they would invalidate our
-        // proposal. `admits` applies the extra conditions that hold after an announcement, and
-        // `is_closed` means that our committee has made its last cut.
+        // proposal.
         reports.retain(|_, report| {
             report.base == self.base && self.admits(id, report) && !self.is_closed(id)
         });
@@ -260,7 +216,6 @@ impl EpochState {
         self.judged = None;
     }
 
-    /// Resets the state after the next committee has taken over.
     fn begin_committee(&mut self, cx: &mut Cx<'_>) {
         self.keeper = VoteKeeper::new(&cx.id.committee, cx.me().replica);
         self.early.clear();
@@ -272,23 +227,18 @@ impl EpochState {
         // another reconfiguration.
         self.announced =
             stored::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
-        // Recompute what this replica may sign, because a reconfiguration restricts that.
         self.limit_signing(cx);
     }
 
-    /// Records a report for the cut in progress, replacing its signer's earlier report.
     fn record_report(&mut self, report: Report) {
         self.reported.insert(report.replica, (report.epoch, report.approvals.to_vec()));
         self.reports.insert(report.replica, report);
     }
 
-    /// Returns the stamp of the newest cut.
     fn stamp(&self) -> Stamp {
         Stamp::new(self.header.lamport, self.header.dense)
     }
 
-    /// Returns the newest vote that `replica` has cast in `phase` of the cut in progress. A peer
-    /// requests its own newest records to check that its store has lost none of them.
     pub(crate) fn newest_vote(
         &self,
         id: &Identity,
@@ -300,7 +250,6 @@ impl EpochState {
         Some(CutVote { committee, epoch, view, phase, value, replica, signature })
     }
 
-    /// Returns the newest report of `replica`, which may be for the cut after the one in progress.
     pub(crate) fn newest_report(&self, replica: ReplicaIndex) -> Option<Report> {
         self.early.get(&replica).or_else(|| self.reports.get(&replica)).cloned()
     }
@@ -322,7 +271,6 @@ impl EpochState {
             cx.ignore(Ignored::Early);
             self.note_claimed_epoch(cx, Epoch(epoch.0.saturating_sub(1)));
         } else if self.is_closed(cx.id) {
-            // Our committee has made its last cut, so this epoch belongs to the next committee.
             cx.ignore(Ignored::OtherCommittee);
         }
         epoch == self.current() && !self.is_closed(cx.id)
@@ -343,12 +291,7 @@ impl EpochState {
         self.proposer(id, view) == id.node.replica
     }
 
-    /// Returns the value and the reports that the cut in progress depends on:
-    ///
-    /// - If the cut is decided, its value and no reports.
-    /// - Otherwise, the value and the reports of the current view's proposal.
-    /// - If there is no proposal yet, no value. The reports are all those received if this replica
-    ///   is the proposer, and none otherwise.
+    /// Returns the value and the reports that the cut in progress depends on.
     fn in_progress(&self, id: &Identity) -> (Option<&CutValue>, Vec<&Report>) {
         let view = self.keeper.view();
         if let Some(decision) = &self.decision {
@@ -364,19 +307,17 @@ impl EpochState {
     /// Returns the proposer of the current view's proposal, while the cut is undecided. The
     /// proposer has everything that its value names, so missing data is requested from it first, no
     /// matter who reported it.
-    pub(crate) fn holder(&self) -> Option<ReplicaIndex> {
+    pub(crate) fn supplier(&self) -> Option<ReplicaIndex> {
         self.proposals
             .get(&self.keeper.view())
             .filter(|_| self.decision.is_none())
             .map(|proposal| proposal.replica)
     }
 
-    /// Returns whether the cut in progress may be waiting for log entries.
     pub(crate) fn waits_for_log(&self) -> bool {
         self.decision.is_some() || !self.reports.is_empty()
     }
 
-    /// Returns the log points that the value and the reports of the cut in progress name.
     pub(crate) fn named_entries(&self, cx: &Cx<'_>) -> impl Iterator<Item = LogPoint> + use<> {
         let (value, reports) = self.in_progress(cx.id);
         let value = value.map(|value| value.log.end);
@@ -385,12 +326,10 @@ impl EpochState {
         all.into_iter()
     }
 
-    /// Returns which log entries the cut in progress needs.
     pub(crate) fn wanted_entries(&self, cx: &Cx<'_>) -> Wanted {
         let last = self.named_entries(cx).map(|point| point.position).max().unwrap_or(0);
         let has_tried_all =
             usize::try_from(self.keeper.view().0).is_ok_and(|view| view >= cx.id.committee.size());
-        // `is_pair_enough` means that two replicas are a quorum, as in a triad.
         Wanted { last, at_any_time: has_tried_all && cx.id.is_pair_enough() }
     }
 
@@ -449,8 +388,7 @@ impl EpochState {
     }
 
     /// Appends to `missing` what this replica must fetch to advance the cut: decisions, payments
-    /// with their votes, and signatures for its own headers. Each request is paired with the
-    /// replica that claims to have the item, if any.
+    /// with their votes, and signatures for its own headers.
     pub(crate) fn missing(&self, cx: &Cx<'_>, certify: &Certify, missing: &mut Vec<Missing>) {
         if self.decision.is_none() && self.claimed > self.decided && !self.is_closed(cx.id) {
             missing.push((Ask::Cut(self.current()), None));
@@ -461,7 +399,6 @@ impl EpochState {
             missing
                 .extend(lacking.map(|entry| (Ask::Excerpt(entry.header, entry.bits.clone()), by)));
         }
-        // Request the signatures for our oldest uncertified header once they are overdue.
         let open = self.open_headers.first_key_value();
         let open = open
             .filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
@@ -472,15 +409,13 @@ impl EpochState {
         }
     }
 
-    /// Stops the shard's cuts if `error` means that a value has two payments at one slot, which
-    /// proves a fork.
+    /// Two payments at one slot prove a fork.
     fn note_fork(&mut self, cx: &mut Cx<'_>, error: &CutError) {
         if matches!(error, CutError::TwoAtSlot { .. }) {
             self.stop_cuts(cx, error.to_string());
         }
     }
 
-    /// Stops the shard's cuts because of a fork, and reports that once.
     fn stop_cuts(&mut self, cx: &mut Cx<'_>, reason: String) {
         if !self.forked {
             self.forked = true;
@@ -495,8 +430,6 @@ impl EpochState {
         cx.stop_voting(reason.to_owned());
     }
 
-    /// Restores the state at startup: the newest cut, our headers that lack a quorum, and the
-    /// records that this replica has signed for the cut in progress.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, certify: &mut Certify) {
         let me = cx.me().replica;
         let decided = cx.ledger.epoch();
@@ -506,7 +439,6 @@ impl EpochState {
         {
             self.decided = decided;
             self.base = decision.value.digest();
-            // Advance the logical clocks to the cut's stamp.
             cx.clocks.execute(cx.now, &decision);
             self.header = stored.header.clone();
             // Normally the pending announcement is that of the newest cut. But if the newest cut
@@ -540,9 +472,7 @@ impl EpochState {
         if let Some(report) = stored::reports(cx.reader, current).pop() {
             self.record_report(report);
         }
-        // Reapply the restrictions on signing that a reconfiguration imposes.
         self.limit_signing(cx);
-        // Our applied records carry this epoch, as a promise to report their payments from then on.
         certify.open_epoch = self.open_epoch(me);
         let (changes, votes) =
             (stored::view_changes(cx.reader, current), stored::cut_votes(cx.reader, current));
@@ -566,13 +496,11 @@ impl EpochState {
             }
         }
         if self.reports.contains_key(&me) {
-            // We have reported already, so restart the timer that retransmits and changes views.
             self.begin_view(cx);
         }
     }
 }
 
-/// The log entries that the cut in progress names.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted {
     /// The highest position that the cut names.
@@ -589,14 +517,13 @@ pub(crate) struct Wanted {
 /// The longest epoch while the shard's time is ahead of the wall clock, in microseconds.
 const AHEAD_EPOCH_US: u64 = 1_000_000;
 
-/// Arms the timer for the start of the next epoch. Epochs start at multiples of their length on the
-/// wall clock, so all replicas start them together. The clock only paces the epochs, whose numbers
-/// are always consecutive.
+/// Arms the timer for the next epoch. Epochs start at multiples of their length on the wall clock,
+/// so all replicas start them together. The clock only paces the epochs, whose numbers are always
+/// consecutive.
 pub(crate) fn schedule(cx: &mut Cx<'_>) {
-    // The shard's time, the stamp of its newest cut, may be ahead of the wall clock. It then
-    // advances only with cuts, so the objects' budget is refilled only once per epoch. The budget
-    // holds at most one second's worth, so with longer epochs objects would get less than their
-    // rate.
+    // The [shard's time](crate::clocks) may be ahead of the wall clock. It then advances only with
+    // cuts, so the objects' budget is refilled only once per epoch. The budget holds at most one
+    // second's worth, so with longer epochs objects would get less than their rate.
     let longest = if is_ahead(cx.clocks.cut_us(), cx.now) { AHEAD_EPOCH_US } else { u64::MAX };
     let length = cx.id.params.epoch_us.clamp(1, longest);
     let next = cx.now.checked_div(length).unwrap_or(0).saturating_add(1).saturating_mul(length);

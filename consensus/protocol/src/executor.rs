@@ -10,7 +10,7 @@ use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
 use crate::stored;
 use smt_types::Epoch;
 use smt_types::log::Entry;
-use smt_types::operation::Notes;
+use smt_types::operation::Outputs;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -31,7 +31,6 @@ pub struct JobId {
 #[derive(Clone)]
 pub struct Job {
     pub(crate) id: JobId,
-    /// The copy of the objects.
     pub(crate) runner: Arc<dyn Runner>,
     pub(crate) entries: Vec<Arc<Entry>>,
 }
@@ -57,19 +56,18 @@ impl Job {
     /// Runs the first entry, and further ones until a few milliseconds' worth of fuel is used. This
     /// is a pure function.
     ///
-    /// The results include the writes that store each operation's outcome and its `Notes`, such as
-    /// the calls that its program made to other objects.
+    /// The results include the writes that store each operation's outcome and its `Outputs`.
     #[must_use]
     pub fn run(&self) -> Results {
         let (executed, objects) = self.runner.run(&self.entries);
         let mut writes = Vec::new();
-        for Ran { ordinal, id, outcome, notes } in
+        for Ran { ordinal, id, outcome, outputs } in
             executed.iter().flat_map(|executed| &executed.ran)
         {
             writes.push(stored::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
-            writes.extend(stored::put_cause(notes, *id));
-            if *notes != Notes::default() {
-                writes.push(stored::put(Column::Outcome, stored::notes_key(id), notes));
+            writes.extend(stored::put_cause(outputs, *id));
+            if *outputs != Outputs::default() {
+                writes.push(stored::put(Column::Outcome, stored::outputs_key(id), outputs));
             }
         }
         // Index the operations by the objects that they have called, directly or through a program.
@@ -78,8 +76,10 @@ impl Job {
             let mut ordinals: BTreeMap<_, Vec<u64>> = BTreeMap::new();
             for (ran, item) in executed.with_items(entry) {
                 writes.extend(stored::put_first_attempt(item, ran.id));
-                for object in
-                    item.object().into_iter().chain(ran.notes.calls.iter().map(|call| call.object))
+                for object in item
+                    .object()
+                    .into_iter()
+                    .chain(ran.outputs.calls.iter().map(|call| call.object))
                 {
                     ordinals.entry(object).or_default().push(ran.ordinal);
                 }

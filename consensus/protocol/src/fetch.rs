@@ -1,18 +1,16 @@
 //! Fetches missing data from peers, which is how a replica recovers from lost messages (protocol.md
 //! 5.4).
 //!
-//! A timer runs a *round* of requests several times a second. Each round derives the missing items
+//! A timer runs a round of requests several times a second. Each round derives the missing items
 //! from the replica's state ([`Parts::missing`](crate::parts::Parts::missing)). So no item is
 //! forgotten, and no item is requested again once it has arrived. Responses are ordinary messages,
 //! and are verified like any other.
 //!
 //! An item is first requested from its *claimant*, the peer that claims to have it. After that, all
-//! *holders*, the peers that may have the item, are asked in turn with backoff.
+//! *providers*, the peers that may have the item, are asked in turn with backoff.
 //!
 //! A peer's message may also mention a batch that this replica lacks, or lacks votes for. The
-//! fetcher remembers that as a *hint*, and requests the batch until the hint expires.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! fetcher remembers that as a hint, and requests the batch until the hint expires.
 
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
@@ -34,15 +32,14 @@ const SMALL_REQUESTS_PER_PEER: usize = 256;
 /// after each pass over all peers that may have the item.
 const DOUBLINGS: usize = 5;
 
-/// The maximum duration of one pass over all holders of an item, as a multiple of `Params::ask_us`.
-/// Perhaps only one peer has the item. Without this cap, the backoff after a long outage would
-/// delay reaching that peer.
+/// The maximum duration of one pass over all providers of an item, as a multiple of
+/// `Params::ask_us`. Perhaps only one peer has the item. Without this cap, the backoff after a long
+/// outage would delay reaching that peer.
 const PASS_MAX: u64 = 32;
 
 /// The maximum number of hints that one replica can cause at a time.
 const HINTS_PER_PEER: usize = 32;
 
-/// How long a hint lasts, in microseconds.
 const HINT_US: u64 = 10_000_000;
 
 /// The rate at which a replica answers each peer, in bytes per microsecond.
@@ -54,25 +51,18 @@ const ANSWER_BURST_US: u64 = 500_000;
 /// The request for a missing item, and the replica of our shard that claims to have it, if any.
 pub(crate) type Missing = (Ask, Option<ReplicaIndex>);
 
-/// An open request.
 #[derive(Clone, Copy, Debug, Default)]
 struct Request {
-    /// The peer to ask next, as an index into the item's holders, modulo their number.
+    /// The peer to ask next, as an index into the item's providers.
     next: usize,
-    /// The replica that last claimed to have the item.
     claimant: Option<ReplicaIndex>,
-    /// How often the request has been sent.
     asked: usize,
-    /// The earliest time at which the request is sent again.
     due: u64,
 }
 
-/// A reminder to fetch a batch that a peer has mentioned.
 #[derive(Clone, Debug)]
 struct Hint {
-    /// The replica that mentioned the batch.
     by: ReplicaIndex,
-    /// When the hint expires.
     until: u64,
     early: Early,
 }
@@ -85,8 +75,6 @@ pub(crate) struct Early {
 }
 
 impl Early {
-    /// Returns whether these records prove that all `count` payments of the batch are certified and
-    /// final.
     pub(crate) fn is_final(&self, count: u16, quorum: usize) -> bool {
         self.applied
             .values()
@@ -100,14 +88,12 @@ impl Early {
     }
 }
 
-/// All open requests.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fetcher {
     open: BTreeMap<Ask, Request>,
     hints: BTreeMap<Digest, Hint>,
     /// When each peer's leaky bucket for our answers is empty again.
     answered_until: BTreeMap<NodeId, u64>,
-    /// The replica of our shard that sent the newest message, and so is probably up.
     last_sender: Option<ReplicaIndex>,
 }
 
@@ -128,54 +114,46 @@ impl Fetcher {
             .then(|| &mut self.hints.entry(batch).or_insert(new).early)
     }
 
-    /// Removes and returns the records that have arrived before their batch.
     pub(crate) fn take_early(&mut self, batch: &Digest) -> Early {
         self.hints.get_mut(batch).map(|hint| std::mem::take(&mut hint.early)).unwrap_or_default()
     }
 
-    /// Drops the hint for a batch that needs no more fetching. Waiting for the next round to drop
-    /// it could exhaust the peer's limit, because a burst of messages can bring many hints between
-    /// two rounds.
+    /// Waiting for the next round to drop a hint could exhaust the peer's limit, because a burst of
+    /// messages can bring many hints between two rounds.
     pub(crate) fn drop_hint(&mut self, batch: &Digest) {
         self.hints.remove(batch);
     }
 
-    /// Records that `replica` has just sent us a message. A new request without a claimant goes to
-    /// the latest sender first.
+    /// A new request without a claimant goes to the latest sender first.
     pub(crate) fn note_sender(&mut self, replica: ReplicaIndex) {
         self.last_sender = Some(replica);
     }
 
-    /// Returns whether `peer` has some of its share of our answers left.
     pub(crate) fn may_answer(&self, now: u64, peer: NodeId) -> bool {
         self.answered_until
             .get(&peer)
             .is_none_or(|until| until.saturating_sub(now) < ANSWER_BURST_US)
     }
 
-    /// Charges the bytes of `data`, which was read or sent for an answer, to the share of `peer`.
     pub(crate) fn charge(&mut self, now: u64, peer: NodeId, data: &impl borsh::BorshSerialize) {
         let bytes = borsh::object_length(data).unwrap_or(0);
         let until = self.answered_until.entry(peer).or_default();
         *until = now.max(*until).saturating_add(bytes as u64 / ANSWER_BYTES_PER_US);
     }
 
-    /// Drops the hints that have expired or whose batches are no longer `wanted`.
     pub(crate) fn drop_hints(&mut self, now: u64, wanted: impl Fn(&Digest) -> bool) {
         self.hints.retain(|digest, hint| now < hint.until && wanted(digest));
     }
 
-    /// Returns a request for each hinted batch.
     pub(crate) fn hinted(&self) -> impl Iterator<Item = Missing> {
         self.hints.iter().map(|(digest, hint)| (Ask::Batch(*digest), Some(hint.by)))
     }
 
-    /// Runs one round: sends each request in `missing` that is due. `missing` lists the most urgent
-    /// items first.
+    /// Sends each request in `missing` that is due. The most urgent items come first.
     pub(crate) fn ask(&mut self, cx: &mut Cx<'_>, mut missing: Vec<Missing>) {
         let mut before = std::mem::take(&mut self.open);
         let mut quotas =
-            Quotas { used: BTreeMap::new(), claims: missing.iter().cloned().collect() };
+            Quotas { used: BTreeMap::new(), missing: missing.iter().cloned().collect() };
         // Interleave the claimants' items, so that a claimant which names many items that do not
         // exist cannot delay the others.
         let mut turns: BTreeMap<Option<ReplicaIndex>, usize> = BTreeMap::new();
@@ -211,7 +189,6 @@ impl Fetcher {
             };
             self.open.insert(ask, request);
         }
-        // Schedule the next round, sooner while requests are open.
         let ask_us = cx.id.params.ask_us;
         cx.ask_within(if self.open.is_empty() { ask_us } else { ask_us / 4 });
     }
@@ -221,37 +198,35 @@ impl Fetcher {
 /// request is charged the number of payments that its answer may contain.
 struct Quotas {
     used: BTreeMap<NodeId, usize>,
-    /// All missing items with all their claimants.
-    claims: BTreeSet<Missing>,
+    missing: BTreeSet<Missing>,
 }
 
 impl Quotas {
     /// Each peer's quota, in payments.
     const PER_PEER: usize = REQUESTS_PER_PEER * MAX_BATCH_PAYMENTS as usize;
 
-    /// Charges a request to `holder`'s quota for this round, and returns whether it fits.
-    fn take(&mut self, holder: NodeId, ask: &Ask) -> bool {
+    /// Charges a request to `provider`'s quota for this round, and returns whether it fits.
+    fn take(&mut self, provider: NodeId, ask: &Ask) -> bool {
         let mut size = usize::from(MAX_BATCH_PAYMENTS);
         if let Ask::Excerpt(_, bits) = ask {
             // Until the cut is decided, only those who name payments are asked for them. So a liar
             // cannot make honest peers serve its list.
-            if ![None, Some(holder.replica)]
+            if ![None, Some(provider.replica)]
                 .iter()
-                .any(|by| self.claims.contains(&(ask.clone(), *by)))
+                .any(|by| self.missing.contains(&(ask.clone(), *by)))
             {
                 return false;
             }
             size = (bits.ones() as usize).max(Self::PER_PEER / SMALL_REQUESTS_PER_PEER);
         }
-        let used = self.used.entry(holder).or_default();
+        let used = self.used.entry(provider).or_default();
         *used = used.saturating_add(size);
         *used <= Self::PER_PEER
     }
 }
 
-/// Sends a request to the next peer that may have the item and has quota left in this round, and
-/// returns the request's new state. `known` is its previous state, or `None` for a new request,
-/// which goes to `first` if possible.
+/// Sends a request to the next provider that has quota left, and returns its new state. A new
+/// request (`known` is `None`) goes to `first` if possible.
 fn send_request(
     cx: &mut Cx<'_>,
     ask: &Ask,
@@ -261,33 +236,32 @@ fn send_request(
 ) -> Request {
     let ask_us = cx.id.params.ask_us;
     if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
-        // This request asks for our own newest records, to detect a store that has lost data.
-        // Broadcast it, because a quorum has to answer, and any peer may hold a record that we
-        // lack.
+        // Broadcast the request for our own records, because a quorum has to answer, and any peer
+        // may hold a record that we lack.
         cx.broadcast(Message::Ask(ask.clone()));
         return Request {
             due: cx.now.saturating_add(cx.wait_us(Wait::Records)),
             ..Request::default()
         };
     }
-    let holders = holders(cx.id, ask);
+    let providers = providers(cx.id, ask);
     let mut request = known.unwrap_or_else(|| {
         let first = first.map(|replica| cx.id.peer(replica));
-        let next = holders.iter().position(|holder| Some(*holder) == first).unwrap_or(0);
+        let next = providers.iter().position(|provider| Some(*provider) == first).unwrap_or(0);
         Request { next, ..Request::default() }
     });
-    let mut in_turn = (request.next..request.next.saturating_add(holders.len()))
-        .filter_map(|turn| Some((turn, *holders.get(turn.checked_rem(holders.len())?)?)));
-    let Some((turn, holder)) = in_turn.find(|(_, holder)| quotas.take(*holder, ask)) else {
+    let mut in_turn = (request.next..request.next.saturating_add(providers.len()))
+        .filter_map(|turn| Some((turn, *providers.get(turn.checked_rem(providers.len())?)?)));
+    let Some((turn, provider)) = in_turn.find(|(_, provider)| quotas.take(*provider, ask)) else {
         return request;
     };
     request.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
     request.asked = request.asked.saturating_add(1);
-    cx.send(holder, Message::Ask(ask.clone()));
+    cx.send(provider, Message::Ask(ask.clone()));
     let passes =
-        request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
+        request.asked.saturating_sub(1).checked_div(providers.len()).unwrap_or(0).min(DOUBLINGS);
     let longest =
-        ask_us.saturating_mul(PASS_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
+        ask_us.saturating_mul(PASS_MAX).checked_div(providers.len() as u64).unwrap_or(ask_us);
     // A follower does not stretch the delay by the measured round trip. Its node suppresses a
     // request that is still in flight, so retrying early is harmless. Only requests that the node
     // has dropped are really sent again, and those should not wait long.
@@ -298,26 +272,24 @@ fn send_request(
     request
 }
 
-/// Returns all peers that may be able to answer `ask`, always in the same order. These are the
-/// replicas of our shard and, for a request about credits, of the shard at the other end of the
-/// channel. Our partners come first, because we stay connected to them.
-fn holders(id: &Identity, ask: &Ask) -> Vec<NodeId> {
+/// Returns all peers that may be able to answer `ask`, always in the same order. Our partners come
+/// first, because we stay connected to them.
+fn providers(id: &Identity, ask: &Ask) -> Vec<NodeId> {
     let NodeId { shard: here, replica: me } = id.node;
     let source = match ask {
         // A follower asks only its own shard, because it has no reliable connection to any other.
         _ if id.node.is_follower() => here,
-        // These ask for credits with a header, credits alone, and an acknowledgement of ours.
         Ask::Credits { source: shard, .. }
         | Ask::Chain { source: shard, .. }
         | Ask::Consumed { by: shard, .. } => *shard,
         _ => here,
     };
     let shards = BTreeSet::from([here, source]).into_iter();
-    let mut holders: Vec<NodeId> =
+    let mut providers: Vec<NodeId> =
         shards.flat_map(|shard| id.network.seats(shard)).filter(|node| *node != id.node).collect();
-    holders.sort_by_key(|node| {
+    providers.sort_by_key(|node| {
         let is_far = node.shard != here && node.replica != me;
         (is_far, node.shard != source, node.shard != here)
     });
-    holders
+    providers
 }

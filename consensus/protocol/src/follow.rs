@@ -1,21 +1,18 @@
 //! Serves followers' requests from the store of any replica.
 //!
-//! A follower is a [`Replica`](crate::Replica) without a seat in the committee
-//! ([`NodeId::follower`](smt_types::message::NodeId::follower)). It signs nothing and receives no
-//! broadcasts. It fetches whole cuts as a stream ([`cut`]), like a replica that has been offline,
-//! and requests whatever else it lacks ([`answer`]). Both functions read only stored records, so
-//! they need not run on the replica's thread.
+//! A follower signs nothing and receives no broadcasts. It fetches whole cuts as a stream
+//! ([`cut`]), like a replica that has been offline, and requests whatever else it lacks
+//! ([`answer`]).
 
 use crate::config::ANSWER_BYTES;
 use crate::ports::{Column, Reader};
-use crate::{index, links, stored};
+use crate::{channels, index, stored};
 use smt_types::credit::{ChainPart, Stretch};
 use smt_types::cut::Decision;
 use smt_types::message::{Ask, Message, Time};
 use smt_types::vote::Certificate;
 use smt_types::{Bitmap, Digest, Epoch, Excerpt, ShardAddress};
 
-/// The maximum number of headers in one answer.
 const HEADERS_MAX: usize = 16;
 
 /// Answers a follower's request to a replica of shard `here`. The answer is empty if the store has
@@ -23,27 +20,25 @@ const HEADERS_MAX: usize = 16;
 #[must_use]
 pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
     match ask {
-        // Echo the follower's clock reading along with ours, so that it can compare the clocks.
         Ask::Time(asked_us) => vec![Message::Time(Time { asked_us: *asked_us, now_us })],
         Ask::Headers(epoch) => {
             let headers = stored::headers(reader, here, *epoch, HEADERS_MAX);
             headers.into_iter().map(|header| Message::Header(Box::new(header))).collect()
         }
-        // Send a channel's credits from number `first` on, with the header that proves them.
         Ask::Credits { source, destination, first } => {
-            links::credits_for(reader, here, (*source, *destination), *first).into_iter().collect()
+            channels::credits_for(reader, here, (*source, *destination), *first)
+                .into_iter()
+                .collect()
         }
-        // Send our incoming credits numbered `first..count`, without a header.
         Ask::Chain { source, first, count } => {
-            links::chain_part(reader, here, (*source, here), *first, *count).into_iter().collect()
+            channels::chain_part(reader, here, (*source, here), *first, *count)
+                .into_iter()
+                .collect()
         }
-        // Send the newest header of shard `by` that changed a channel with us. It shows how many of
-        // our credits that shard has consumed.
         Ask::Consumed { by, of, .. } if *of == here => stored::linked_header(reader, *by)
             .map(|header| Message::Header(Box::new(header)))
             .into_iter()
             .collect(),
-        // Send the hand-overs after the committees that the follower already knows.
         Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
         Ask::Excerpt(digest, bits) => stored_excerpt(reader, digest, bits).into_iter().collect(),
         Ask::Log(term, position) => {
@@ -100,7 +95,6 @@ pub fn cut(
     Some(parts.into_iter().chain(batches).chain([Part::Header]).skip(skip).filter_map(read))
 }
 
-/// Returns the message with stored payments of a decided cut.
 fn stored_excerpt(reader: &dyn Reader, digest: &Digest, bits: &Bitmap) -> Option<Message> {
     excerpt(stored::batch(reader, digest)?.0, bits, None)
 }
@@ -116,7 +110,6 @@ pub(crate) fn excerpt(
     Some(Message::Excerpt(Box::new(excerpt), votes.map(Box::new)))
 }
 
-/// One message of a cut, or the key by which it can be read from the store.
 enum Part {
     Decision(Box<Decision>),
     Chain(ChainPart),
@@ -126,9 +119,8 @@ enum Part {
     Header,
 }
 
-/// Reads the parcels that a cut has consumed from `source`, and groups them into *stretches*: runs
-/// of consecutive parcels that fit into one message. `ends` identifies each parcel by the number of
-/// credits in the channel up to and including that parcel.
+/// Reads the parcels that a cut has consumed from `source`, and groups them into [`Stretch`]es.
+/// `ends` has the channel's count after each parcel.
 ///
 /// The last stretch comes first, because the receiver verifies the parcels' hash chain backwards.
 fn stretches(

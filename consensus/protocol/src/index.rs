@@ -1,16 +1,14 @@
 //! Writes the index by which queries find a payment from its id, its payer or its payee.
 //!
-//! The index consists of *rows*, which are key-value pairs in the store. A payment has one row for
-//! its id, one for its request id, and one in the *account history* of its payer and of its payee.
-//! They point to the payment in its batch, which has one more row. Credits and fees have similar
-//! rows. An operator can turn account histories off ([`Params::account_histories`](crate::Params)).
+//! A payment has one row for its id, one for its request id, and one in the *account history* of
+//! its payer and of its payee. They point to the payment in its batch, which has one more row.
 //!
 //! Writing all those rows together with a cut would delay the writes that follow. So they are
 //! written later:
 //!
 //! 1. The cut writes a single row to `Column::Unindexed`. This is its *manifest*, which lists the
 //!    cut's payments and credits.
-//! 2. A timer writes the index rows in *slices* of about a thousand. No message depends on them, so
+//! 2. A timer writes the index rows in slices of about a thousand. No message depends on them, so
 //!    the node may commit them late ([`is_deferrable`]).
 //! 3. After the last slice, the manifest moves to `Column::Indexed`. Pruning uses it there to find
 //!    the cut's rows again ([`crate::prune`]).
@@ -30,7 +28,7 @@ use smt_types::{
 use std::collections::VecDeque;
 use std::hint::black_box;
 
-/// The size limit of a manifest, in bytes. It covers the payments and credits of the largest cut.
+/// The size limit of a manifest, which covers the largest cut.
 const MAX_MANIFEST_BYTES: usize = 512 << 20;
 
 /// The approximate number of rows in a slice: as many as the store commits in a millisecond or two.
@@ -40,8 +38,7 @@ const SLICE_ROWS: usize = 1024;
 /// second.
 const PACE_US: u64 = 10_000;
 
-/// The stored list of a cut's payments and credits. It only refers to the batches and parcels,
-/// which are stored elsewhere.
+/// The stored list of a cut's payments and credits.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 struct Manifest {
     shard: ShardAddress,
@@ -50,20 +47,18 @@ struct Manifest {
     /// The payments in the order of their slots, each as an index into `batches` and an index into
     /// that batch.
     payments: Vec<(u16, u16)>,
-    /// The parcels that the cut has consumed, by source shard. A parcel is identified by its *end*:
+    /// The parcels that the cut has consumed, by source shard. A parcel is identified by its end:
     /// the number of credits in its channel up to and including that parcel.
     parcels: Vec<(ShardAddress, Vec<u64>)>,
     /// The payments and messages that this shard's objects have sent.
     paid: Vec<Credit>,
-    /// What the fee account has collected.
     fees: Option<Credit>,
-    /// Whether the cut gets rows for account histories.
     has_histories: bool,
 }
 
 impl Manifest {
     /// Reads the manifest of a cut, whether or not the cut is indexed yet. A cut without payments,
-    /// credits and fees has no manifest.
+    /// credits and fees has none.
     fn of(reader: &dyn Reader, epoch: Epoch) -> Option<Manifest> {
         let key = stored::epoch_key(epoch);
         // Another thread may move the manifest from `Unindexed` to `Indexed` between our two reads.
@@ -74,8 +69,6 @@ impl Manifest {
         Manifest::from_bytes(&row, MAX_MANIFEST_BYTES).ok()
     }
 
-    /// Reads the cut's payments from their stored batches, and maps them with `convert`. That
-    /// function also gets the payment's pair of indices from `self.payments`.
     fn read_payments<T>(
         &self,
         reader: &dyn Reader,
@@ -90,7 +83,6 @@ impl Manifest {
         self.payments.iter().filter_map(payment).collect()
     }
 
-    /// Reads the parcels that the cut has consumed from the store, grouped by source shard.
     fn read_parcels(&self, reader: &dyn Reader) -> Vec<(ShardAddress, Vec<Parcel>)> {
         let read = |(source, ends): &(ShardAddress, Vec<u64>)| {
             let parcel =
@@ -120,67 +112,48 @@ pub fn is_deferrable(write: &Write) -> bool {
 /// `credits` for the next two, and otherwise `paid`.
 #[derive(Clone, Copy, Debug)]
 enum Row {
-    /// The row that maps a batch's number in the cut to its header digest.
     Batch(u16),
-    /// The row that maps a payment's id to its batch and epoch.
     Payment(u32),
-    /// The row that maps a payment's request id to the payment.
     Request(u32),
-    /// The history row of a payment's payer.
     Payer(u32),
-    /// The history row of a payment's payee.
     Payee(u32),
-    /// The row that maps the id of an incoming credit to the epoch.
     Credit(u32),
-    /// The history row of a credit's payee. The second field numbers it among everything that
-    /// accounts have received in the cut.
+    /// The second field numbers the credit among everything that accounts have received in the cut.
     CreditPayee(u32, u32),
-    /// The row that maps the id of an object's payment or message to the epoch.
     Sent(u32),
-    /// The history row of an object that has made a payment.
     ObjectPayer(u32),
-    /// The history row of the payee of an object's payment. The second field numbers it among
-    /// everything that accounts have received in the cut.
+    /// The second field numbers the payment among everything that accounts have received in the
+    /// cut.
     ObjectPayee(u32, u32),
     /// The history row of the cut's fees, which sorts after everything else that the fee account
     /// receives in the cut.
     Fees,
-    /// The row that maps the id of the cut's fees to the epoch.
     FeesId,
 }
 
-/// A cut's payments and credits in memory, from which its index rows are generated. It exists until
-/// all rows are in the store. Pruning loads it again to delete the rows.
+/// A cut's payments and credits in memory, from which its index rows are generated.
 #[derive(Clone, Debug)]
 pub(crate) struct UnindexedCut {
     shard: ShardAddress,
     epoch: Epoch,
-    /// The header digests of the cut's batches.
     batches: Vec<Digest>,
     payments: Vec<JoinedPayment>,
-    /// The parcels that the cut has consumed, by source.
     consumed: Vec<(ShardAddress, Vec<Parcel>)>,
     /// The consumed credits that pay accounts of this shard, each as (source, number, id, payee).
     /// Credits that the shard only relays get no rows.
     credits: Vec<(ShardAddress, u64, PaymentId, Address)>,
     /// The payments and messages that this shard's objects have sent.
     paid: Vec<Credit>,
-    /// What the fee account has collected.
     fees: Option<Credit>,
-    /// Whether the cut gets rows for account histories.
     has_histories: bool,
-    /// Each payment's index in `payments`.
     by_id: Table<PaymentId, u32>,
-    /// The ids of everything in `credits` and `paid`.
     credited: Table<PaymentId, ()>,
-    /// The rows that remain to be written, as `rows` returns them. Slices are taken from the end.
-    /// This is `None` before the first slice.
+    /// The rows that remain to be written, as `rows` returns them.
     unwritten: Option<Vec<(u64, Row)>>,
 }
 
 impl UnindexedCut {
-    /// Builds the look-up tables for a cut, and sorts its credits into the order in which account
-    /// histories list them. `payments` must be sorted by slot.
+    /// Builds the look-up tables for a cut, whose `payments` must be sorted by slot.
     pub(crate) fn new(
         shard: ShardAddress,
         epoch: Epoch,
@@ -227,8 +200,6 @@ impl UnindexedCut {
         }
     }
 
-    /// Returns the write that stores the cut's manifest in `column`: [`Column::Unindexed`] at
-    /// first, and [`Column::Indexed`] once all rows are written.
     pub(crate) fn write(&self, column: Column) -> Write {
         let ends = |parcels: &[Parcel]| parcels.iter().map(|parcel| parcel.after().count).collect();
         let parcels =
@@ -247,8 +218,6 @@ impl UnindexedCut {
         stored::put(column, stored::epoch_key(self.epoch), &manifest)
     }
 
-    /// Decodes a stored manifest, and reads the payments and credits that it refers to. Returns
-    /// `None` if the row is damaged.
     pub(crate) fn read(key: &[u8], value: &[u8], reader: &dyn Reader) -> Option<UnindexedCut> {
         let epoch = Epoch(u64::from_be_bytes(*key.first_chunk::<8>()?));
         let manifest = Manifest::from_bytes(value, MAX_MANIFEST_BYTES).ok()?;
@@ -273,41 +242,33 @@ impl UnindexedCut {
         Some(UnindexedCut { has_histories: manifest.has_histories, ..cut })
     }
 
-    /// Returns each payment's id, with its batch's digest and its index in that batch.
     pub(crate) fn positions(&self) -> impl Iterator<Item = (PaymentId, (Digest, u16))> {
         self.payments.iter().filter_map(|payment| Some((payment.id, self.position_of(payment)?)))
     }
 
-    /// Returns the payments of this cut, sorted by slot.
     pub(crate) fn payments(&self) -> &[JoinedPayment] {
         &self.payments
     }
 
-    /// Returns the payments from other shards that this cut has credited.
     pub(crate) fn credits(&self) -> impl Iterator<Item = &Credit> {
         arrived(self.shard, &self.consumed)
             .map(|(_, _, credit)| credit)
             .filter(|credit| credit.has_money())
     }
 
-    /// Returns the payments and messages that this shard's objects have sent.
     pub(crate) fn paid(&self) -> &[Credit] {
         &self.paid
     }
 
-    /// Returns the fee account, if it has collected something.
     pub(crate) fn fee_account(&self) -> Option<Address> {
         self.fees.as_ref().map(|fees| fees.payee)
     }
 
-    /// Returns the digest of a payment's batch, and the payment's index in that batch.
     fn position_of(&self, payment: &JoinedPayment) -> Option<(Digest, u16)> {
         let (batch, index) = payment.position;
         Some((*self.batches.get(usize::from(batch))?, index))
     }
 
-    /// Writes the next slice of rows. After the last slice, moves the manifest to
-    /// `Column::Indexed`.
     fn write_slice(&mut self, mut write: impl FnMut(Write)) {
         if self.slice(&mut write) {
             write(stored::delete(Column::Unindexed, stored::epoch_key(self.epoch)));
@@ -320,8 +281,8 @@ impl UnindexedCut {
         self.unwritten.as_ref().is_some_and(Vec::is_empty)
     }
 
-    /// Deletes the next slice of this cut's index rows, for pruning. With the last slice it also
-    /// deletes the manifest and the credits that the cut consumed, and returns `true`.
+    /// Deletes the next slice of this cut's index rows. With the last slice it also deletes the
+    /// manifest and the consumed credits, and returns `true`.
     pub(crate) fn delete_rows(&mut self, mut write: impl FnMut(Write)) -> bool {
         let is_last = self.slice(|row| {
             // Request ids outlast their epoch.
@@ -340,7 +301,7 @@ impl UnindexedCut {
         is_last
     }
 
-    /// Passes the next slice of rows to `write`. Returns whether it was the last.
+    /// Passes the next slice of rows to `write`, and returns whether it was the last.
     fn slice(&mut self, write: impl FnMut(Write)) -> bool {
         let mut rows = self.unwritten.take().unwrap_or_else(|| self.rows());
         // Keep all rows of one account in the same slice, so that its history never shows only part
@@ -348,7 +309,6 @@ impl UnindexedCut {
         let last = rows.get(rows.len().saturating_sub(SLICE_ROWS)).map(|(key, _)| *key);
         let left = rows.partition_point(|(key, _)| Some(*key) > last);
         // Load the payments into the CPU cache first, because the rows visit them in random order.
-        // `Table::prefetch` explains why this is faster.
         for (_, row) in rows.iter().skip(left) {
             match *row {
                 Row::Payment(number) | Row::Payee(number) | Row::Request(number) => {
@@ -365,7 +325,6 @@ impl UnindexedCut {
         left == 0
     }
 
-    /// Returns about how many rows the cut has, so that their list need not grow.
     fn row_count(&self) -> usize {
         let halves = self.payments.len().saturating_mul(2).saturating_add(self.credits.len());
         halves.saturating_mul(2).saturating_add(self.batches.len()).saturating_add(2)
@@ -423,7 +382,6 @@ impl UnindexedCut {
         rows
     }
 
-    /// Builds the write, with key and value, for the row that `row` describes.
     fn row(&self, row: Row) -> Option<Write> {
         let epoch = self.epoch;
         let history = |key, row: HistoryRow| stored::put(Column::History, key, &row);
@@ -493,17 +451,15 @@ impl UnindexedCut {
     }
 }
 
-/// The cuts whose rows are not all in the store, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
     cuts: VecDeque<UnindexedCut>,
-    /// The request ids of all cuts and of the payments applied since.
     pub(crate) requests: Requests,
 }
 
 impl Index {
     /// Stores the manifest of an executed cut, in the same commit as the cut, and queues the cut
-    /// for indexing. An empty cut is skipped.
+    /// for indexing.
     pub(crate) fn add_cut(&mut self, cx: &mut Cx<'_>, cut: UnindexedCut) {
         self.requests.add_cut(cx, cut.epoch, &cut.payments);
         self.requests.forget(cx);
@@ -516,14 +472,12 @@ impl Index {
         }
         let cut = UnindexedCut { has_histories: cx.id.params.account_histories, ..cut };
         if !cut.has_histories {
-            // Record that the account histories are incomplete up to this epoch.
             cx.write(stored::put_without_histories(cut.epoch));
         }
         cx.write(cut.write(Column::Unindexed));
         self.enqueue(cx, cut);
     }
 
-    /// Queues a cut for indexing, and arms the timer if the queue was empty.
     fn enqueue(&mut self, cx: &mut Cx<'_>, cut: UnindexedCut) {
         if self.cuts.is_empty() {
             cx.arm(PACE_US, Timer::Index);
@@ -551,8 +505,8 @@ impl Index {
         }
     }
 
-    /// Looks up a payment in the executed cuts. Returns its batch's header digest, its index in
-    /// that batch, and the epoch of its cut.
+    /// Looks up a payment in the executed cuts: its batch's header digest, its index in that batch,
+    /// and the epoch of its cut.
     pub(crate) fn joined(
         &self,
         reader: &dyn Reader,
@@ -561,8 +515,7 @@ impl Index {
         self.joined_unindexed(id).or_else(|| stored::payment(reader, id))
     }
 
-    /// Looks up a payment in the cuts that are not indexed yet. Returns its batch's header digest,
-    /// its index in that batch, and the epoch of its cut.
+    /// Like `joined`, but only for the cuts that are not indexed yet.
     pub(crate) fn joined_unindexed(&self, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
         self.cuts.iter().find_map(|cut| {
             let number = usize::try_from(*cut.by_id.get(id)?).ok()?;
@@ -571,12 +524,10 @@ impl Index {
         })
     }
 
-    /// Returns the epoch whose cut has recorded a credit, if that cut is not indexed yet.
     pub(crate) fn credited_unindexed(&self, id: &PaymentId) -> Option<Epoch> {
         self.cuts.iter().find(|cut| cut.credited.contains_key(id)).map(|cut| cut.epoch)
     }
 
-    /// Returns the payment at `slot`, if it is in a cut that is not indexed yet.
     pub(crate) fn unindexed_at(&self, slot: &Slot) -> Option<PaymentId> {
         self.cuts.iter().find_map(|cut| {
             let number = cut.payments.binary_search_by_key(slot, |payment| payment.slot).ok()?;
@@ -584,13 +535,10 @@ impl Index {
         })
     }
 
-    /// Returns the oldest epoch that is not indexed yet.
     pub(crate) fn first_unindexed(&self) -> Option<Epoch> {
         self.cuts.front().map(|cut| cut.epoch)
     }
 
-    /// Loads the request ids, and queues the cuts whose indexing was unfinished when the replica
-    /// stopped.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         self.requests = Requests::restore(cx);
         for (key, value) in stored::rows(cx.reader, Column::Unindexed, &[], &[]) {
@@ -629,8 +577,7 @@ pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>
     Some((manifest.read_payments(reader, |_, signed| signed.clone()), credits))
 }
 
-/// Returns the parcels that the cut of `epoch` has consumed, by source shard. Each parcel is given
-/// as the number of credits in its channel up to and including that parcel.
+/// Returns the ends of the parcels that the cut of `epoch` has consumed, by source shard.
 pub(crate) fn consumed_parcels(reader: &dyn Reader, epoch: Epoch) -> Vec<(ShardAddress, Vec<u64>)> {
     Manifest::of(reader, epoch).map(|manifest| manifest.parcels).unwrap_or_default()
 }

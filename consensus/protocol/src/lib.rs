@@ -5,7 +5,7 @@
 //!
 //! Everything here is a function `(state, now, input) → effects`. It uses no clock, sockets, disk
 //! or unseeded randomness, and no iteration order that differs between runs. So the node and the
-//! simulator, the two *drivers*, run the same [`Replica`].
+//! simulator, the two [drivers](effect), run the same [`Replica`].
 //!
 //! The modules, from the lowest layer to the highest:
 //!
@@ -25,7 +25,7 @@
 //! | `clocks`, `context` | the state that all parts of a replica share |
 //! | [`requests`] | the request ids that payers have used |
 //! | `remote_headers`, `fetch`, [`index`] | headers of other shards; requests for missing data; look-ups of old payments |
-//! | [`links`], [`certify`], [`epoch`] | credits between shards; payments until they are final; the cut |
+//! | [`channels`], [`certify`], [`epoch`] | credits between shards; payments until they are final; the cut |
 //! | [`channel_ends`] | the comparison of cursors with outboxes, which exposes forged credits |
 //! | [`order`] | the ordered log of operations on shared objects |
 //! | `parts`, `right_to_vote` | logic that spans several of the parts above |
@@ -40,6 +40,7 @@ pub mod adopt;
 pub mod budget;
 pub mod certify;
 pub mod channel_ends;
+pub mod channels;
 mod clocks;
 pub mod config;
 mod context;
@@ -50,7 +51,6 @@ mod fetch;
 pub mod follow;
 pub mod index;
 mod invariant;
-pub mod links;
 pub mod order;
 mod pacing;
 mod parts;

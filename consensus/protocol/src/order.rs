@@ -1,24 +1,10 @@
 //! The ordered log of operations on shared objects (protocol.md 9).
 //!
-//! One replica of the shard, the *sequencer*, signs numbered *entries* that list operations and
-//! *tasks* (deliveries, scheduled calls and upgrade steps). The other *members* of the committee
-//! vote, and every replica runs the *final* entries. A replica that *suspects* the sequencer of
-//! having failed states that in its report for the next cut. The cut may then appoint another
-//! sequencer, which begins a new *term*.
-//!
-//! | file | contains |
-//! | --- | --- |
-//! | [`log`] | entries and votes: what this replica may sign, and what is final |
-//! | [`complaints`] | when to complain about the sequencer, and when to suspect it |
-//! | [`failover`] | what a cut decides about the log |
-//! | [`shares`] | each payer's share of the budget |
-//! | [`mempool`] | the operations that wait to be run |
-//! | [`load`] | what entries have used, and which operations and tasks are waiting |
-//! | [`selection`] | choosing the items of the next entry |
-//! | [`backlog`] | final entries that wait for the programs thread |
-//! | [`gateway`] | admitting and retransmitting clients' operations |
-//! | [`invariants`] | the assertions before an entry or a vote is signed |
-//! | [`member`] | making entries, voting, and answering clients |
+//! The sequencer signs numbered entries that list operations and *tasks* (deliveries, scheduled
+//! calls and upgrade steps). The other members of the committee vote, and every replica runs the
+//! [final](log) entries. A replica that [suspects](complaints) the sequencer of having failed
+//! states that in its report for the next cut. The cut may then appoint another sequencer, which
+//! begins a new term.
 //!
 //! The sequencer syncs an entry to disk before it sends it. So an operation waits for two syncs in
 //! a row, the sequencer's and then a voter's. There are two reasons not to send the entry sooner:
@@ -49,7 +35,7 @@ use crate::stored;
 use crate::timeouts::Wait;
 use backlog::Backlog;
 use complaints::Term;
-use log::{Link, Log, LogReport};
+use log::{Log, LogReport, Placement};
 use mempool::Mempool;
 use shares::{Line, Shares};
 use smt_types::log::{Entry, Item, LogCertificate, LogVote};
@@ -65,30 +51,23 @@ const HEADROOM_NS: u64 = 500_000_000;
 /// new term can take 2 s on slow machines, so a shorter time would cost over a tenth of the calls.
 const WAIT_US_MAX: u64 = 25_000_000;
 
-/// How often a replica checks on waiting operations and entries, in microseconds.
 const WAITING_CHECK_US: u64 = 25_000;
 
 /// How long a replica keeps requesting a log position that a client waits for, in microseconds. The
 /// time is limited because nothing proves that the position exists.
 const AWAIT_US: u64 = 1_000_000;
 
-/// The times that determine when the sequencer next tries to make an entry.
 #[derive(Clone, Debug, Default)]
 struct Pace {
-    /// When the sequencer last made an entry.
     entry_at: u64,
-    /// When the next entry is due, if it is being delayed until earlier entries have their votes.
     next_at: Option<u64>,
-    /// When the sequencer last put tasks into an entry.
     tasks_at: u64,
-    /// When the sequencer last found the budget too low for the next item. New operations reset
-    /// this.
+    /// When the sequencer last found the budget too low for the next item.
     held_at: Option<u64>,
     /// When `Timer::Tasks` next wakes the sequencer, for a due task or a refilled budget.
     wake_at: u64,
 }
 
-/// One replica's state of the log, and of the operations that wait to enter it.
 #[derive(Clone, Debug)]
 pub(crate) struct Order {
     pub(crate) log: Log,
@@ -102,7 +81,7 @@ pub(crate) struct Order {
     /// waited for one of them to run.
     tasks: BTreeMap<Line, (u64, Item)>,
     /// The epoch of the newest cut, and whether this replica was voting, at the last check for due
-    /// tasks. The check is repeated when either changes.
+    /// tasks.
     tasks_checked_for: Option<(Epoch, bool)>,
     /// The epoch and the log position of the ledger at the last check for objects that have closed
     /// or opened. Only a cut or an entry can change that.
@@ -110,8 +89,8 @@ pub(crate) struct Order {
     pace: Pace,
     /// The operations of this replica's clients that have not been sent to peers yet.
     fresh: Vec<SignedOperation>,
-    /// The clients that wait for a confirmed (linearizable) read. This replica has yet to sign the
-    /// empty operation that it sends through the log for them.
+    /// The clients that wait for a confirmed read. This replica has yet to sign the
+    /// [confirmation](gateway) for them.
     confirming: Vec<Token>,
     /// The newest quorum of commit votes known.
     newest: Option<LogCertificate>,
@@ -119,7 +98,6 @@ pub(crate) struct Order {
     seen: BTreeMap<ReplicaIndex, LogVote>,
     /// When an entry last became final or ran here.
     final_at: u64,
-    /// Whether [`Timer::Order`] is armed because new operations have arrived.
     is_flushing: bool,
     is_waiting_check_armed: bool,
     /// When the sequencer next retransmits its entries that are not final, and how often it has
@@ -154,7 +132,6 @@ impl Order {
         }
     }
 
-    /// Restores the log at startup, from the newest cut and the stored entries and votes beyond it.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         // The log does not begin at position 0 if this network continues an earlier one.
         let start = LogHead {
@@ -163,7 +140,6 @@ impl Order {
         };
         let cut = stored::decision(cx.reader, decided).map_or(start, |decision| decision.value.log);
         self.log = Log::new(&cx.id.committee, cx.me().replica, cut);
-        // Reload the quorum of prepare votes that proves our entries to be fixed.
         if let Some(fixed) = stored::log_proof(cx.reader) {
             self.log.prove(fixed);
         }
@@ -171,17 +147,16 @@ impl Order {
         // are near the newest one voted for, so it would refuse the later entries if all votes came
         // last.
         for entry in stored::entries_from(cx.reader, cut.term, cut.end.position.saturating_add(1)) {
-            let link = Link::of(&entry.signed.header);
-            self.log.take(link);
-            if self.log.holds(link.point) {
+            let placement = Placement::of(&entry.signed.header);
+            self.log.take(placement);
+            if self.log.holds(placement.point) {
                 let header = &entry.signed.header;
-                // Advance our clocks to the entry's stamp, unless it is too far ahead of the wall
-                // clock. The limit is wider for a stamp that we have issued ourselves.
+                // A stamp that we have issued ourselves may be further ahead of the wall clock.
                 let limit = if self.log.is_sequencer() { Limit::Own } else { Limit::Merge };
                 cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
-                self.entries.insert(link.point.position, Arc::new(entry));
+                self.entries.insert(placement.point.position, Arc::new(entry));
             }
-            for vote in stored::log_votes(cx.reader, cut.term, link.point.position) {
+            for vote in stored::log_votes(cx.reader, cut.term, placement.point.position) {
                 self.log.count(&vote);
             }
         }
@@ -192,36 +167,24 @@ impl Order {
         self.arm_waiting_check_timer(cx);
     }
 
-    /// Resets the log for the committee that has just taken over. The old committee's last cut has
-    /// ended the term, and the new sequencer's tenure starts now.
     pub(crate) fn begin_committee(&mut self, cx: &Cx<'_>) {
         self.log = Log::new(&cx.id.committee, cx.me().replica, *self.log.cut());
         self.seen.clear();
         self.term = Term::begin(cx);
     }
 
-    /// Returns the number of operations in the mempool.
     pub(crate) fn mempool_len(&self) -> usize {
         self.mempool.len()
     }
 
-    /// Appends a request for log entries and votes to `missing` in any of these cases:
-    ///
-    /// - We lack entries or votes up to a point in `named`, which the cut in progress needs.
-    /// - Work is waiting but nothing has become final for a while, so peers may be ahead of us.
-    /// - A client waits for a position that we have not reached.
-    /// - We know that an entry is final, but lack entries or votes up to it.
-    ///
-    /// While the entries that wait to run have reached their memory limit, only the first case
-    /// applies.
+    /// Appends a request for log entries to `missing` if the cut (`named`) or a client needs them,
+    /// or if peers seem to be ahead of us.
     pub(crate) fn missing(
         &self,
         cx: &Cx<'_>,
         mut named: impl Iterator<Item = smt_types::LogPoint>,
         missing: &mut Vec<Missing>,
     ) {
-        // `last` is the newest entry known to be final, and `ready` the newest that we can run. The
-        // log *proves* a point if it holds all entries up to it and knows them to be fixed.
         let (ready, last) = (self.log.ready(), self.log.last_final());
         let is_open = self.waiting_since(cx).is_some() || self.log.end().position > last.position;
         let is_idle =
@@ -235,8 +198,6 @@ impl Order {
         }
     }
 
-    /// Answers a peer's request for the log from `position` on, with our newest quorums of prepare
-    /// and commit votes, the entries and our votes.
     pub(crate) fn answer(&self, cx: &mut Cx<'_>, from: NodeId, term: Epoch, position: u64) {
         let known =
             self.log.fixed().into_iter().chain(&self.newest).filter(|known| known.term == term);
@@ -244,7 +205,7 @@ impl Order {
             cx.send(from, Message::LogCertificate(Box::new(certificate)));
         }
         for entry in stored::answer_entries(cx.reader, term, position, cx.id.params.answer_bytes) {
-            let point = Link::of(&entry.signed.header).point;
+            let point = Placement::of(&entry.signed.header).point;
             cx.send(from, Message::Entry(Box::new(entry), None));
             // Our vote may be the one that the requester lacks, but an entry in a cut needs none.
             if point.position <= self.log.cut().end.position {
@@ -257,8 +218,7 @@ impl Order {
         }
     }
 
-    /// Returns the newest known vote and entry that the member `asker` has signed. That member
-    /// compares them with its store, to detect whether the store has lost data.
+    /// Returns the newest known vote and entry that `asker` has signed.
     pub(crate) fn records_of(
         &self,
         asker: ReplicaIndex,
@@ -268,8 +228,6 @@ impl Order {
         (self.seen.get(&asker).copied(), own.cloned())
     }
 
-    /// Arms the timer that checks on waiting operations, tasks, entries and complaints, if there
-    /// are any and it is not armed yet.
     fn arm_waiting_check_timer(&mut self, cx: &mut Cx<'_>) {
         let is_open = self.log.end().position > self.log.last_final().position;
         let is_waiting = self.mempool.len() > 0 || is_open || !self.tasks.is_empty();
@@ -280,7 +238,6 @@ impl Order {
     }
 }
 
-/// Returns the write that stores an entry, in the form that [`stored::entry`] reads.
 fn entry_row(entry: &Entry) -> crate::ports::Write {
     let header = &entry.signed.header;
     stored::put(Column::Entry, stored::log_key(header.position, header.term), entry)

@@ -1,17 +1,15 @@
 //! Decides when the next batch of payments, or the next entry of the log, may be sent (protocol.md
-//! 5.9). Here *batch* means either, and a *call* is a payment or an operation.
+//! 5.9). Here "batch" means either, and a "call" is a payment or an operation.
 //!
 //! As in group commit, a batch is sent as soon as a quorum has answered the previous one, and
 //! contains all calls that have arrived meanwhile. So a lone call never waits, and batches grow
-//! with the load. The two delays here cover the exceptions: late answers, and a cut that is filling
-//! up.
+//! with the load.
 
 use crate::config::Params;
 
 /// The fixed overhead of a batch. Voters spend about as much on it as on this many calls.
 const CALLS_PER_BATCH: u64 = 8;
 
-/// The longest wait for answers, in microseconds.
 const ANSWERS_US_MAX: u64 = 70_000;
 
 /// The minimum time between cuts that `for_room_us` plans for, in microseconds. Even if epochs are

@@ -1,54 +1,41 @@
-//! `Parts` groups the components of a replica's state machine. This file has the logic that spans
-//! several components: restoring them after a start, requesting missing data, and serving peers'
-//! requests. `replica.rs` calls it.
-//!
-//! A request between replicas is an `Ask`. It is answered with ordinary protocol messages.
+//! The logic that spans several of a replica's [`Parts`]: restoring them after a start, requesting
+//! missing data, and serving peers' requests. [`Ask`] describes each request and its answer.
 
 use crate::certify::Certify;
 use crate::channel_ends::ChannelEnds;
+use crate::channels::Channels;
 use crate::context::{Cx, Voting};
 use crate::effect::{Effect, Ignored};
 use crate::epoch::{EpochState, schedule};
 use crate::fetch::{Fetcher, Missing};
-use crate::links::Links;
 use crate::order::Order;
 use crate::{follow, stored};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
 use std::collections::BTreeSet;
 
-/// The maximum number of headers in one answer.
 const HEADERS_MAX: usize = 16;
 
-/// The components of a replica. Each has its own state and methods. What they share, such as the
-/// ledger and the store, is in [`Cx`], the context of the current step.
+/// The components of a replica.
 #[derive(Clone)]
 pub(crate) struct Parts {
-    /// Payments on their way to finality.
     pub(crate) certify: Certify,
-    /// The cut of the current epoch.
     pub(crate) epoch: EpochState,
-    /// Credits between shards.
-    pub(crate) links: Links,
-    /// The comparison of our outboxes with our partners' cursors.
+    pub(crate) channels: Channels,
     pub(crate) channel_ends: ChannelEnds,
-    /// Operations on shared objects.
     pub(crate) order: Order,
-    /// The open requests for missing data.
     pub(crate) fetcher: Fetcher,
 }
 
 impl Parts {
-    /// Rebuilds everything that is not in the ledger from the store.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
-        // If this key has stopped voting for good in an earlier run, it must not vote now.
         if let Some(reason) = stored::retired_at(cx.reader, &cx.id.retired_row()) {
             cx.right.step_back(&reason);
         }
         cx.restore_misbehaviour();
         self.epoch.restore(cx, &mut self.certify);
         self.order.restore(cx, self.epoch.decided);
-        self.links.restore(cx);
+        self.channels.restore(cx);
         self.channel_ends.start(cx);
         self.certify.index.restore(cx);
         self.certify.restore(cx);
@@ -56,33 +43,26 @@ impl Parts {
         for report in stored::reports(cx.reader, self.epoch.current()) {
             self.certify.freeze(&report);
         }
-        // Apply the restored payments. The effects of this step are discarded: whatever follows
-        // from the store is durable already, and timers repeat any requests.
+        // The effects of this step are discarded: whatever follows from the store is durable
+        // already, and timers repeat any requests.
         self.certify.settle(cx);
-        // Request missing data at once, and arm the timer for the start of the next epoch.
         cx.ask_within(0);
         schedule(cx);
     }
 
-    /// Runs one round of requests, if it is due: for the peers' clock readings, and for missing
-    /// data.
     pub(crate) fn on_ask_timer(&mut self, cx: &mut Cx<'_>) {
         if cx.timers.take_ask(cx.now) {
             Parts::compare_clocks(cx);
             let (reader, certify) = (cx.reader, &self.certify);
-            // A hint records that a peer has mentioned a batch that we lack.
             self.fetcher.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);
             self.fetcher.ask(cx, missing);
         }
     }
 
-    /// Returns requests for everything that this replica lacks, the most urgent first. Each comes
-    /// with the replica that claims to have the data, if there is one.
+    /// Returns requests for everything that this replica lacks, the most urgent first.
     pub(crate) fn missing(&self, cx: &Cx<'_>) -> Vec<Missing> {
         let mut missing: Vec<Missing> = Vec::new();
-        // Before it signs anything, a starting replica asks for its own records, to check that its
-        // store has lost none of them.
         if matches!(cx.right.voting, Voting::Starting(_)) {
             missing.push((cx.id.ask_records(), None));
         }
@@ -91,22 +71,23 @@ impl Parts {
             self.epoch.missing(cx, &self.certify, &mut missing);
             self.order.missing(cx, self.epoch.named_entries(cx), &mut missing);
         }
-        self.links.missing(cx, &self.epoch.named_sources(cx), &mut missing);
+        self.channels.missing(cx, &self.epoch.named_sources(cx), &mut missing);
         // The proposer has everything that its proposal refers to, so ask it first.
-        if let Some(holder) = self.epoch.holder() {
+        if let Some(supplier) = self.epoch.supplier() {
             let named =
                 |ask: &Ask| matches!(ask, Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. });
-            missing.iter_mut().filter(|(ask, _)| named(ask)).for_each(|(_, by)| *by = Some(holder));
+            missing
+                .iter_mut()
+                .filter(|(ask, _)| named(ask))
+                .for_each(|(_, by)| *by = Some(supplier));
         }
-        // Last come the batches that peers have mentioned, and the applied records that batches
-        // outside the window still lack.
         missing.extend(self.fetcher.hinted());
         missing.extend(self.certify.missing_receipts());
         missing
     }
 
     /// Serves a request from another replica. Replicas of other shards may ask only about credits
-    /// and hand-overs. If we lack the requested data, we send no answer.
+    /// and hand-overs.
     pub(crate) fn on_ask(&mut self, cx: &mut Cx<'_>, from: NodeId, ask: Ask) {
         if !self.fetcher.may_answer(cx.now, from) {
             return cx.ignore(Ignored::Full);
@@ -114,34 +95,28 @@ impl Parts {
         let here = cx.me().shard;
         let before = cx.effects.out.len();
         match ask {
-            // Send a channel's credits from number `first` on, with the header that proves them.
             Ask::Credits { source, destination, first } => {
                 if destination == from.shard
                     && let Some(credits) =
-                        crate::links::credits_for(cx.reader, here, (source, destination), first)
+                        crate::channels::credits_for(cx.reader, here, (source, destination), first)
                 {
                     cx.send(from, credits);
                 }
             }
-            // Send the credits numbered `first..count`, without a header.
             Ask::Chain { source, first, count } => {
                 if let Some(part) =
-                    crate::links::chain_part(cx.reader, here, (source, from.shard), first, count)
+                    crate::channels::chain_part(cx.reader, here, (source, from.shard), first, count)
                 {
                     cx.send(from, part);
                 }
             }
-            // Send the header that shows how many credits of shard `of` shard `by` has consumed.
-            Ask::Consumed { by, of, sent } => self.links.on_consumed(cx, from, by, of, sent),
-            // Send the hand-overs after the committees that the requester already knows.
+            Ask::Consumed { by, of, sent } => self.channels.on_consumed(cx, from, by, of, sent),
             Ask::HandOvers(known) => {
                 stored::hand_overs_for(cx.reader, &known)
                     .into_iter()
                     .for_each(|message| cx.send(from, message));
             }
             _ if from.shard != here => {}
-            // Echo the requester's clock reading along with ours, so that it can compare the
-            // clocks.
             Ask::Time(asked_us) => cx.send(from, Message::Time(Time { asked_us, now_us: cx.now })),
             Ask::Headers(epoch) => {
                 let headers = stored::headers(cx.reader, here, epoch, HEADERS_MAX);
@@ -192,8 +167,7 @@ impl Parts {
             {
                 cx.send(from, Message::Ask(cx.id.ask_hand_overs()));
             }
-            // The requester wants its own records: those of the genesis committee (`Records`) or of
-            // a later one (`RecordsIn`). Only members of that same committee answer.
+            // Only members of the same committee answer.
             Ask::Records | Ask::RecordsIn(_)
                 if ask != cx.id.ask_records() || cx.me().is_follower() => {}
             Ask::Records | Ask::RecordsIn(_) => {
@@ -222,10 +196,8 @@ impl Parts {
         }
     }
 
-    /// Handles evidence of misbehaviour that a peer has sent, by recording it against the offending
-    /// replica. Its signatures have already been verified.
+    /// The evidence's signatures have already been verified.
     pub(crate) fn on_evidence(&mut self, cx: &mut Cx<'_>, evidence: Evidence) {
-        // A `pair` is two conflicting records with the same signer, who is the offender.
         let replica = match &evidence {
             Evidence::Batches(pair) => pair.first().map(|first| first.header.gateway),
             Evidence::Votes(pair) => pair.first().map(|first| first.replica),
@@ -240,7 +212,6 @@ impl Parts {
                 let is_known = omission.report.base == self.epoch.base && !cx.is_passed(&slot);
                 is_known.then_some(omission.report.replica)
             }
-            // A gateway has signed a batch in which a payer's signature is invalid.
             Evidence::BadPayment(bad) => Some(bad.batch.header.gateway),
             Evidence::Entries(pair) => pair.first().map(|first| first.header.sequencer),
             Evidence::LogVotes(pair) => pair.first().map(|first| first.replica),

@@ -1,5 +1,5 @@
 //! Compares this replica's wall clock with those of its committee (protocol.md 5.5, the rule
-//! "clock-first"). `time_exchange.rs` sends the requests and passes in the answers.
+//! "clock-first").
 //!
 //! A replica with a wrong clock would sign stamps that the others refuse, and it could not retract
 //! them. So a replica signs nothing until its clock is *confirmed*: the replica and the peers whose
@@ -14,7 +14,6 @@ use smt_types::message::{NodeId, Time};
 use smt_types::{Committee, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// The time between two comparisons while the clock is confirmed, in microseconds.
 const COMPARE_US: u64 = 10_000_000;
 
 /// The time between two comparisons while some answers suggest a high network latency, in
@@ -59,21 +58,17 @@ impl ClockStatus {
     }
 }
 
-/// The results of comparing clocks since the start, or since the last long gap between steps.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerClocks {
-    /// A lower bound on how far this clock was ahead of each peer's, in microseconds.
+    /// A lower bound on how far this clock was ahead of each peer's.
     ahead_us: BTreeMap<ReplicaIndex, i64>,
     status: ClockStatus,
     /// When these comparisons began. Answers to earlier requests do not count.
     since: u64,
-    /// When the replica's last step began.
     stepped_at: u64,
-    /// When the replica last requested its peers' time.
     asked_at: Option<u64>,
 }
 
-/// Returns whether a difference between two clocks is within the tolerance.
 fn is_near(ahead_us: i64) -> bool {
     ahead_us.unsigned_abs() <= MAX_DRIFT_US
 }
@@ -93,8 +88,7 @@ impl PeerClocks {
         self.status.is_confirmed || planted(Bug::SignWithWrongClock)
     }
 
-    /// Records the start of a step. After a long gap, all comparisons are discarded because the
-    /// clock may have jumped.
+    /// Discards all comparisons after a long gap between steps, because the clock may have jumped.
     pub(crate) fn step(&mut self, now: u64) {
         if now.abs_diff(self.stepped_at) > GAP_US {
             *self = PeerClocks::new(now);
@@ -102,7 +96,6 @@ impl PeerClocks {
         self.stepped_at = now;
     }
 
-    /// Returns the wall clock at the beginning of the replica's last step.
     pub(crate) fn stepped_at(&self) -> u64 {
         self.stepped_at
     }
@@ -111,8 +104,7 @@ impl PeerClocks {
         self.status
     }
 
-    /// Returns the median difference to the peers' clocks. `with_own` adds our own clock, with a
-    /// difference of 0. Of two middle values, the one nearer to 0 is used.
+    /// Returns the median difference to the peers' clocks.
     fn median(&self, with_own: bool) -> Option<i64> {
         let mut all: Vec<i64> =
             self.ahead_us.values().copied().chain(with_own.then_some(0)).collect();
@@ -121,9 +113,7 @@ impl PeerClocks {
         middle.into_iter().flatten().copied().min_by_key(|ahead| ahead.unsigned_abs())
     }
 
-    /// Records the answer of the peer `from` and updates the status. `time` has our clock reading
-    /// at the request (`asked_us`) and the peer's reading (`now_us`). Returns `false` if the answer
-    /// is too old or not from a committee member.
+    /// Records a peer's answer. Returns `false` if it is too old or not from a committee member.
     pub(crate) fn take(
         &mut self,
         now: u64,
@@ -165,8 +155,7 @@ impl PeerClocks {
     }
 
     /// Returns whether the next comparison is due, and if so records it as begun. `retry_us` is the
-    /// interval for a member whose clock is not confirmed. `may_be_far` is whether recent answers
-    /// suggest a high network latency.
+    /// interval while the clock is not confirmed.
     pub(crate) fn begin_comparison(
         &mut self,
         now: u64,

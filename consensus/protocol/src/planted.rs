@@ -10,8 +10,7 @@ use std::cell::Cell;
 /// some order of events exposes.
 ///
 /// A prefix such as "Log:" names the area that the bug affects. n is the size of the committee, and
-/// q is its quorum. Votes and reports select the payments of a batch with one *bit* each. A
-/// *closing* cut, report or header belongs to the last epoch of a committee.
+/// q is its quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A vote is sent before it is synced.
@@ -300,7 +299,7 @@ impl Bug {
     ];
 }
 
-/// Whether this build contains the bugs. `build.rs` decides that by cargo's profile.
+/// Whether this build contains the bugs.
 pub const ARE_BUILT_IN: bool = cfg!(planted);
 
 thread_local!(static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) });

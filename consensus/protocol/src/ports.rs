@@ -1,9 +1,8 @@
 //! The interfaces through which the protocol reaches its environment: a [`Ledger`] for balances,
-//! objects and cuts, and a [`Reader`] for the store. The store's columns are declared here too.
+//! objects and cuts, and a [`Reader`] for the store.
 //!
 //! The *live* state is that of the newest cut, plus the payments and log entries that this replica
-//! has applied since. A *slot* is one sequence number (seq) of one payer. A *lane* is a caller's
-//! sequence of operations on one object.
+//! has applied since.
 
 use crate::budget::{Budget, Share, Used};
 use crate::routes::Routes;
@@ -11,9 +10,9 @@ use smt_types::clock::SierpinskiClock;
 use smt_types::codec::to_bytes;
 use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::gas::Shortage;
-use smt_types::header::LinkChanges;
+use smt_types::header::ChannelChanges;
 use smt_types::log::{Entry, Item, position_of};
-use smt_types::operation::{Notes, Outcome};
+use smt_types::operation::{Outcome, Outputs};
 use smt_types::{
     Address, Amount, Budgets, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId,
     RequestId, Rules, Seq, ShardAddress, SignedPayment, Slot,
@@ -21,7 +20,6 @@ use smt_types::{
 use std::any::Any;
 use std::sync::Arc;
 
-/// Declares the enum `Column`, and generates `Column::ALL` from its variants.
 macro_rules! columns {
     ($(#[$attr:meta])* pub enum Column { $($(#[$doc:meta])* $name:ident = $tag:literal,)* }) => {
         $(#[$attr])*
@@ -35,11 +33,10 @@ macro_rules! columns {
 }
 
 columns! {
-/// A column of the key-value store. Each variant documents its *rows*, or key-value pairs, as key →
-/// value.
+/// A column of the key-value store. Each variant documents its rows as key → value.
 ///
-/// In these descriptions, ‖ is concatenation, and a *header digest* identifies a batch. *Our*
-/// records are signed by this replica. A *fetched state* is a state that was downloaded from peers.
+/// In these descriptions, ‖ is concatenation, and a header digest identifies a batch. "Our" records
+/// are signed by this replica. A fetched state is one that was [adopted](crate::adopt) from peers.
 /// Columns marked "The ledger" are written by the ledger rather than by the protocol.
 ///
 /// The variant's number is the first byte of the key on disk, so it never changes and is never
@@ -70,7 +67,7 @@ Certificate = 4,
     /// epoch big endian → (value, prepare certificate) of the highest view in which a value is
     /// known to be prepared.
     Prepared = 9,
-    /// epoch big endian → the cut's decision: its value with a quorum of commit votes.
+    /// epoch big endian → the cut's decision.
     Cut = 10,
     /// epoch big endian → the header that this replica has computed, with its signature if any.
     OwnHeader = 11,
@@ -108,7 +105,8 @@ Certificate = 4,
     /// - `ids` → which request ids the store remembers;
     /// - `written` → the bytes written in each span of epochs.
     Kept = 21,
-    /// The batches that have been evicted from memory. There are two kinds of rows:
+    /// The *eviction records*, by which pruning finds the batches that have been evicted from
+    /// memory. There are two kinds of rows:
     ///
     /// - (epoch big endian, header digest) → (gateway, number), where the epoch is that of the
     ///   newest cut at the time of the eviction;
@@ -187,7 +185,7 @@ Certificate = 4,
     Archived = 48,
     /// header digest → (excerpt, votes): the payments that were fetched for the cut in progress.
     Shelf = 49,
-    /// (epoch big endian, header digest) → (gateway, number). These are like the notes in
+    /// (epoch big endian, header digest) → (gateway, number). These are eviction records as in
     /// `Forgotten`, but for batches of which no cut has taken anything, so they are pruned sooner.
     Unused = 50,
     /// (epoch big endian, payment id) → a payment in `Void`. Nobody has paid for these rows, so
@@ -242,7 +240,6 @@ pub struct Known<'a> {
 }
 
 impl<'a> From<&'a SignedPayment> for Known<'a> {
-    /// Computes the id and the slot, at the cost of two hashes.
     fn from(signed: &'a SignedPayment) -> Self {
         Known { slot: signed.payment.slot(), id: signed.payment.id(), payment: &signed.payment }
     }
@@ -262,7 +259,6 @@ pub(crate) struct JoinedPayment {
 }
 
 impl JoinedPayment {
-    /// Returns the key of the payment's request id, unless that is nil.
     pub(crate) fn request_key(&self) -> Option<RequestKey> {
         RequestKey::new(&self.slot.payer, self.request)
     }
@@ -289,7 +285,6 @@ impl RequestKey {
         RequestKey { id: u128::from_be_bytes(RequestId::new(time_us, [0; 10]).0), payer: 0 }
     }
 
-    /// Returns the id's time, in microseconds since 1970.
     pub(crate) fn time_us(&self) -> u64 {
         RequestId(self.id.to_be_bytes()).time_us()
     }
@@ -299,14 +294,13 @@ impl RequestKey {
         [self.id.to_be_bytes(), self.payer.to_be_bytes()].concat()
     }
 
-    /// Reads what [`RequestKey::to_key`] has written.
     pub(crate) fn from_key(key: &[u8]) -> Option<RequestKey> {
         let [id, payer] = [*key.first_chunk()?, *key.last_chunk()?].map(u128::from_be_bytes);
         Some(RequestKey { id, payer })
     }
 }
 
-/// A live account: the newest cut plus everything this replica has applied since.
+/// An account in the live state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct LiveAccount {
     /// The balance that can be spent now. Incoming payments count once they are final.
@@ -358,9 +352,9 @@ pub fn arrived(
     all.filter(move |(_, _, credit)| here.contains(&credit.payee))
 }
 
-/// Returns the credits that a cut adds to the history of shard `here`. They are the
-/// incoming credits in `consumed`, the credits that the shard's objects have sent (`paid`), and one
-/// credit for the cut's `fees`. The last two arguments come from the cut's [`Arrivals`].
+/// Returns the credits that a cut adds to the history of shard `here`. They are the incoming
+/// credits in `consumed`, the credits that the shard's objects have sent (`paid`), and one credit
+/// for the cut's `fees`.
 ///
 /// Incoming messages to objects are left out unless they carry money, so that they stay private.
 #[must_use]
@@ -397,7 +391,7 @@ pub struct Snapshot {
     /// The sums of money sent and received, for each level of the hierarchy.
     pub levels: SierpinskiClock,
     /// The channels with other shards that this cut has changed.
-    pub changes: LinkChanges,
+    pub changes: ChannelChanges,
     /// The payments that this replica had applied and that the cut has undone, in ascending order.
     /// A cut undoes a payment by voiding its slot or by including another payment for that slot. So
     /// this is empty unless a payer has signed two payments with one seq.
@@ -414,7 +408,7 @@ pub struct Ran {
     /// The operation's outcome.
     pub outcome: Outcome,
     /// Further details for clients, such as the events that the operation has emitted.
-    pub notes: Notes,
+    pub outputs: Outputs,
 }
 
 /// The results of running one log entry.
@@ -546,7 +540,7 @@ pub trait Ledger {
     fn account(&self, address: &Address) -> Option<LiveAccount>;
 
     /// Hints that these accounts are about to be used, as in
-    /// [`Table::prefetch`](crate::table::Table::prefetch). This changes no state.
+    /// [`Table::prefetch`](crate::table::Table::prefetch).
     fn prefetch(&self, addresses: &[Address]);
 
     /// Applies a certified payment to the live state by debiting the payer. The payee is credited
@@ -562,7 +556,7 @@ pub trait Ledger {
     /// it.
     fn credit(&mut self, payment: Known<'_>);
 
-    /// Returns the payer's next seq as of the newest cut. Every lower slot is in a cut or void.
+    /// Returns the payer's next seq as of the newest cut.
     fn cut_seq(&self, payer: &Address) -> Seq;
 
     /// Checks whether a cut of `payments` and `credits` can follow the newest cut, without changing
@@ -635,7 +629,7 @@ pub trait Ledger {
     fn change_rules(&mut self, rules: Rules);
 
     /// Returns all channels at the newest cut.
-    fn channels(&self) -> LinkChanges;
+    fn channels(&self) -> ChannelChanges;
 
     /// Returns what we have sent to `peer` as of the newest cut.
     fn outbox(&self, peer: ShardAddress) -> Channel;
@@ -695,8 +689,7 @@ pub trait Ledger {
     /// Returns the share of the budget that the operations of a lane use.
     fn share(&self, lane: &LaneId) -> Share;
 
-    /// Returns the storage units of a key or object, and at least 1. They are the weight of its
-    /// share of the budget.
+    /// Returns the storage units of a key or object, and at least 1.
     fn units(&self, holder: &Address) -> u32;
 
     /// Returns why the payer of a lane cannot cover the highest possible cost of an operation at

@@ -4,10 +4,9 @@
 //! Without such a limit, old epochs are only *thinned*: their payments are kept, but records such
 //! as reports and cut votes are deleted.
 //!
-//! The node calls `Pruner::next` repeatedly. Each call returns a *slice*: a small set of deletions
-//! of rows (key-value pairs) that are older than the [`Horizon`]. Before anything is deleted, the
-//! first epoch that stays complete is recorded ([`stored::pruned`]). Readers treat all earlier
-//! epochs as incomplete.
+//! Each call of [`Pruner::next`] returns a slice: a small set of deletions of rows that are older
+//! than the [`Horizon`]. Before anything is deleted, the first epoch that stays complete is
+//! recorded ([`stored::pruned`]), and readers treat all earlier epochs as incomplete.
 //!
 //! # Finding old records
 //!
@@ -15,17 +14,17 @@
 //! every record that accumulates either has an epoch in its key, or can be found from such a
 //! record:
 //!
-//! - Each cut has a record that lists its payments ([`crate::index`]). It leads to the cut's *index
-//!   rows*, by which queries find a payment by its id or by its accounts.
-//! - When a batch is evicted from memory, a *note* is written under the current epoch. It leads to
-//!   the batch and its votes.
+//! - Each cut has a record that lists its payments ([`crate::index`]). It leads to the cut's index
+//!   rows.
+//! - When a batch is evicted from memory, an [eviction record](Column::Forgotten) is written under
+//!   the current epoch. It leads to the batch and its votes.
 //!
 //! # Batch numbers
 //!
-//! Each gateway numbers its batches. A replica stores these numbers so that it never votes for two
-//! batches with the same number. Deleting a batch also deletes its number, which would allow a
-//! second vote. So pruning records the gateway's highest deleted number, its *watermark*
-//! ([`stored::watermark`]), and the replica never votes on a number up to the watermark.
+//! A replica stores the gateways' batch numbers so that it never votes for two batches with the
+//! same number. Deleting a batch also deletes its number, which would allow a second vote. So
+//! pruning records the gateway's [watermark](stored::watermark), and the replica never votes on a
+//! number up to the watermark.
 //!
 //! # Exceptions
 //!
@@ -74,13 +73,11 @@ const SLICE_ROWS: usize = 1024;
 /// limits how many potentially large rows are read at once.
 const SLICE_LARGE_ROWS: usize = 64;
 
-/// The number of log entries read at once.
 const PAGE_ENTRIES: usize = 8;
 /// A slice ends once it has deleted this many bytes of log entries and outcomes.
 const SLICE_BYTES: usize = 4 << 20;
 
-/// A generous estimate of how many rows a column has per epoch or log position. It only determines
-/// how many rows are read at once.
+/// A generous estimate of a column's rows per epoch or log position, which only sizes reads.
 const ROWS_PER_NUMBER: u64 = 8;
 
 /// The columns whose keys begin with an epoch, and whose rows can be deleted without looking
@@ -142,8 +139,7 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
     else {
         return 0;
     };
-    // Find the cut that added position `end`. If that is an earlier cut, the cut of `epoch` has
-    // added no entries.
+    // If an earlier cut has added position `end`, the cut of `epoch` has added no entries.
     match stored::log_cut(reader, end) {
         Some((found, _, first, _)) if found == epoch => first,
         _ => end.saturating_add(1),
@@ -156,24 +152,21 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
 #[derive(Debug)]
 pub struct Pruner {
     here: ShardAddress,
-    /// The cut whose index rows are being deleted, which can take several slices.
     current_cut: Option<UnindexedCut>,
     /// Where to resume scanning, for each column and key prefix. All earlier rows have been deleted
     /// or deliberately kept. Scanning from the start each time would read the tombstones of all
     /// deleted rows.
     resume_at: BTreeMap<(Column, Vec<u8>), Vec<u8>>,
-    /// The progress of reading each other shard's old headers, to find the credits of ours that can
-    /// be deleted. The first field is the epoch of the next header to read. The second is the
-    /// number of our credits that the shard has consumed, according to the headers read so far.
+    /// For each other shard, the epoch of the next old header to read, and how many of our credits
+    /// the headers so far show as consumed.
     consumed: BTreeMap<ShardAddress, (Epoch, u64)>,
     /// The old headers that were kept because each is the newest proof of some channel's state.
     /// Such a header is deleted once a later header proves the state of that channel.
     spared: BTreeSet<(ShardAddress, Epoch)>,
-    /// The batches that the newest slice deletes, each with the key of its last note.
+    /// The batches that the newest slice deletes, each with the key of its last eviction record.
     batches: Vec<(Vec<u8>, Digest)>,
 }
 
-/// A key and its value.
 type Row = (Vec<u8>, Vec<u8>);
 
 impl Pruner {
@@ -195,14 +188,14 @@ impl Pruner {
         }
     }
 
-    /// Returns whether the newest slice may still be committed. A cut can take payments from a batch
-    /// of any age, and the slice would then delete them together with our new applied record.
+    /// Returns whether the newest slice may still be committed. A cut can take payments from a
+    /// batch of any age, and the slice would then delete them together with our new applied record.
     ///
     /// No other commit may come between this check and that of the slice. If the check fails, the
     /// caller must drop the slice and call [`Pruner::start_again`].
     #[must_use]
     pub fn is_current(&self, reader: &dyn Reader) -> bool {
-        self.batches.iter().all(|(note, digest)| is_last_note(reader, note, digest))
+        self.batches.iter().all(|(eviction, digest)| is_last_eviction(reader, eviction, digest))
     }
 
     /// Returns to the oldest records.
@@ -244,9 +237,8 @@ impl Pruner {
             .unwrap_or_default()
     }
 
-    /// Returns up to `limit` old rows of a column, starting where the last slice ended. A row is
-    /// old if its key begins with `prefix` followed by a number below `end`. Depending on the
-    /// column, that number is an epoch, a log position or a credit's number.
+    /// Returns up to `limit` rows whose keys begin with `prefix` followed by a number below `end`,
+    /// starting where the last slice ended.
     fn old_rows(
         &self,
         reader: &dyn Reader,
@@ -274,14 +266,12 @@ impl Pruner {
         rows
     }
 
-    /// Moves the resume point of a column and prefix past `rows`.
     fn resume_after(&mut self, column: Column, prefix: &[u8], rows: &[Row]) {
         if let Some((last, _)) = rows.last() {
             self.resume_at.insert((column, prefix.to_vec()), [last.as_slice(), &[0]].concat());
         }
     }
 
-    /// Deletes a slice of the index rows of old cuts.
     fn prune_index(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let mut writes = Vec::new();
         while writes.is_empty() {
@@ -300,11 +290,9 @@ impl Pruner {
         writes
     }
 
-    /// Deletes a slice of the records of payments whose slots old cuts have voided.
     fn prune_voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let rows = self.old_rows(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
         self.resume_after(Column::Voided, &[], &rows);
-        // `Voided` lists the payments by (epoch, id), and `Void` has their records by id.
         let both = |(key, _): Row| {
             let id = key.last_chunk::<32>().map(|id| stored::delete(Column::Void, id.to_vec()));
             id.into_iter().chain([stored::delete(Column::Voided, key)])
@@ -312,23 +300,21 @@ impl Pruner {
         rows.into_iter().flat_map(both).collect()
     }
 
-    /// Deletes a slice of the batches evicted in old epochs.
     fn prune_batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        self.delete_noted(reader, Column::Forgotten, horizon.epoch)
+        self.delete_evicted(reader, Column::Forgotten, horizon.epoch)
     }
 
     /// Deletes a slice of the batches of which no cut has taken anything. Nobody has paid for them,
     /// so they go even if all payments are kept.
     fn prune_unused(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        self.delete_noted(reader, Column::Unused, horizon.whole.max(horizon.epoch))
+        self.delete_evicted(reader, Column::Unused, horizon.whole.max(horizon.epoch))
     }
 
-    /// Deletes a slice of the batches with `notes` from before `end`, and raises their gateways'
-    /// watermarks.
-    fn delete_noted(&mut self, reader: &dyn Reader, notes: Column, end: Epoch) -> Vec<Write> {
-        // Each note maps (epoch, digest) to (gateway, number).
-        let rows = self.old_rows(reader, notes, &[], end.0, SLICE_LARGE_ROWS);
-        self.resume_after(notes, &[], &rows);
+    /// Deletes a slice of the batches with eviction records in `column` from before `end`, and
+    /// raises their gateways' watermarks.
+    fn delete_evicted(&mut self, reader: &dyn Reader, column: Column, end: Epoch) -> Vec<Write> {
+        let rows = self.old_rows(reader, column, &[], end.0, SLICE_LARGE_ROWS);
+        self.resume_after(column, &[], &rows);
         if rows.is_empty() {
             return Vec::new();
         }
@@ -341,9 +327,9 @@ impl Pruner {
         let mut writes = Vec::new();
         for (key, value) in rows {
             let digest = key.last_chunk::<32>().map(|bytes| Digest(*bytes));
-            let note = digest.zip(<(ReplicaIndex, BatchNumber)>::from_bytes(&value, 16).ok());
+            let eviction = digest.zip(<(ReplicaIndex, BatchNumber)>::from_bytes(&value, 16).ok());
             if let Some((digest, (gateway, number))) =
-                note.filter(|(digest, _)| is_last_note(reader, &key, digest))
+                eviction.filter(|(digest, _)| is_last_eviction(reader, &key, digest))
             {
                 // Batch numbers are stored per committee, so find the committee under which
                 // `number` maps to this batch. There is none if the gateway had already used the
@@ -358,10 +344,10 @@ impl Pruner {
                 if is_newest {
                     // Keep the gateway's newest batch. The gateway's numbering continues from it,
                     // and after a restart the gateway may ask us for the last batch that it has
-                    // signed. Move the note to a later epoch, so that a later pass checks the batch
-                    // again.
+                    // signed. Move the eviction record to a later epoch, so that a later pass
+                    // checks the batch again.
                     let later = stored::forgotten_key(end, &digest);
-                    writes.push(Write { column: notes, key: later, value: Some(value) });
+                    writes.push(Write { column, key: later, value: Some(value) });
                 } else {
                     writes.extend(delete_batch(reader, &digest));
                     self.batches.push((key.clone(), digest));
@@ -377,7 +363,7 @@ impl Pruner {
                     }
                 }
             }
-            writes.push(stored::delete(notes, key));
+            writes.push(stored::delete(column, key));
         }
         let raise = |((since, gateway), number)| {
             stored::put(Column::Number, stored::watermark_key(since, gateway), &number)
@@ -397,7 +383,6 @@ impl Pruner {
             let rows = self.old_rows(reader, Column::Entry, &[], first, PAGE_ENTRIES);
             self.resume_after(Column::Entry, &[], &rows);
             if rows.is_empty() {
-                // The entries are gone, so delete the rows that tell which cut included them.
                 writes.extend(self.delete_old_rows(reader, Column::LogCut, &[], first));
                 break;
             }
@@ -430,7 +415,6 @@ impl Pruner {
         rows.into_iter().map(|(key, _)| stored::delete(column, key)).collect()
     }
 
-    /// Deletes a slice of the old rows of the columns in `BY_EPOCH`.
     fn prune_cuts(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         for column in BY_EPOCH {
             loop {
@@ -501,8 +485,6 @@ impl Pruner {
         Vec::new()
     }
 
-    /// Deletes a slice of old headers. Keeps the last header of each closed committee, and each
-    /// header that is the newest proof of a channel's state.
     fn prune_headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         // For each channel, `LastChange` has the epoch of our newest header that changed it, and
         // `linked` has that of the other shard's.
@@ -547,21 +529,19 @@ impl Pruner {
     }
 }
 
-/// Returns whether the note at `key` is the batch's last note, so that the batch may be deleted.
-/// That is not the case if a cut has since taken payments of the batch. That leaves another note,
-/// and the batch is deleted through that one.
-fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
+/// Returns whether the eviction record at `key` is the batch's last, so that the batch may be
+/// deleted. That is not the case if a cut has since taken payments of the batch. That leaves
+/// another record, and the batch is deleted through that one.
+fn is_last_eviction(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
     // The replica may be evicting the batch right now, which moves it from `Live` to `Forgotten`.
     // Read the columns in that same order, so that we see the batch in at least one of them.
     let last = || reader.get(Column::Forgotten, &stored::last_forgotten_key(digest));
-    // `last` is the epoch of the batch's latest eviction.
     let is_passed = |last: Vec<u8>| {
         Epoch::from_bytes(&last, 8).is_ok_and(|last| *stored::forgotten_key(last, digest) <= *key)
     };
     reader.get(Column::Live, &digest.0).is_none() && last().is_none_or(is_passed)
 }
 
-/// Returns the writes that delete a batch with its votes and applied records.
 fn delete_batch(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
     let key = digest.0.to_vec();
     let mut writes = vec![stored::delete(Column::Forgotten, stored::last_forgotten_key(digest))];

@@ -1,8 +1,7 @@
 //! Read-only queries of a replica's state, for the node or simulator that drives it.
 //!
-//! Some queries mention *index rows*: the records in the store that find a payment by its id or by
-//! its accounts. They are written shortly after a cut has been executed. Until then, the cut's
-//! payments are looked up in memory.
+//! A cut's [index rows](crate::index) are written shortly after it has been executed. Until then,
+//! the cut's payments are looked up in memory.
 
 use crate::certify::Position;
 use crate::channel_ends::PartnerEnd;
@@ -52,8 +51,7 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.header.rules
     }
 
-    /// Returns the reconfiguration, such as new keys for a seat, that a cut has announced and that
-    /// has not taken effect yet.
+    /// Returns the reconfiguration that a cut has announced and that has not taken effect yet.
     #[must_use]
     pub fn announced(&self) -> Option<&Reconfiguration> {
         self.parts.epoch.announced.as_ref()
@@ -158,7 +156,7 @@ impl<L: Ledger> Replica<L> {
     /// have of it.
     #[must_use]
     pub fn consumed_by(&self, peer: ShardAddress) -> u64 {
-        self.parts.links.remote_headers.consumed_by(peer)
+        self.parts.channels.remote_headers.consumed_by(peer)
     }
 
     /// Returns each shard with which we have a channel, and the number of credits that we have sent
@@ -166,7 +164,7 @@ impl<L: Ledger> Replica<L> {
     pub fn unacknowledged(&self) -> impl Iterator<Item = (ShardAddress, u64)> {
         let channels = self.ledger.channels().0.into_inner().into_iter();
         channels
-            .map(|link| (link.peer, link.sent.count.saturating_sub(self.consumed_by(link.peer))))
+            .map(|pair| (pair.peer, pair.sent.count.saturating_sub(self.consumed_by(pair.peer))))
     }
 
     /// Returns what we know about our partner's end of the channel to each adjacent shard. A
@@ -199,11 +197,9 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.mempool.room(self.id.params.hold_max)
     }
 
-    /// Returns the number of batches that are in memory to be voted on and applied, and the number
-    /// of their payments.
+    /// Returns the number of batches in the window, and the number of their payments.
     #[must_use]
     pub fn live(&self) -> (usize, usize) {
-        // `load` has one entry per gateway, which counts that gateway's batches in the window.
         let loads = self.parts.certify.load.values();
         loads.fold((0, 0), |(batches, payments), load| {
             (load.batches.saturating_add(batches), load.payments.saturating_add(payments))
@@ -216,7 +212,7 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.shelf.len()
     }
 
-    /// Returns the number of slots for which a payer is known to have signed two payments.
+    /// Returns the number of contested slots.
     #[must_use]
     pub fn contested(&self) -> usize {
         self.parts.certify.contested.len()
@@ -233,7 +229,7 @@ impl<L: Ledger> Replica<L> {
     /// credited yet.
     pub fn incoming<'a>(&'a self, payee: &'a Address) -> impl Iterator<Item = &'a Credit> + 'a {
         self.parts
-            .links
+            .channels
             .unconsumed()
             .filter(move |credit| credit.payee == *payee && credit.has_money())
     }
@@ -260,7 +256,7 @@ impl<L: Ledger> Replica<L> {
     /// the applied payment, the certified payment, the payment that we have voted for, or the
     /// payment in a cut whose index rows are not written yet.
     #[must_use]
-    pub fn holder(&self, slot: &Slot) -> Option<PaymentId> {
+    pub fn occupant(&self, slot: &Slot) -> Option<PaymentId> {
         let entry = self.parts.certify.slots.get(slot);
         let live = entry.and_then(|entry| entry.applied.or(entry.certified).or(entry.lock));
         live.or_else(|| self.parts.certify.index.unindexed_at(slot))
@@ -287,7 +283,6 @@ impl<L: Ledger> Replica<L> {
             for (index, id) in state.ids.iter().enumerate().filter(|(_, id)| ids.contains(id)) {
                 let Some(index) = u16::try_from(index).ok() else { continue };
                 let is_final = state.finals.get(index);
-                // Prefer a batch in which the payment is final.
                 if found.get(id).is_none_or(|(_, known)| is_final && !known)
                     && let Some((payment, _, _)) = state.item(index)
                 {
@@ -319,8 +314,7 @@ impl<L: Ledger> Replica<L> {
             .or_else(|| any().map(|(_, digest, index)| (*digest, *index)))
     }
 
-    /// Returns how far a payment has progressed, such as certified or final, or `None` if it is
-    /// unknown.
+    /// Returns how far a payment has progressed, or `None` if it is unknown.
     #[must_use]
     pub fn stage(&self, reader: &dyn Reader, slot: &Slot, id: &PaymentId) -> Option<Stage> {
         self.parts.certify.stage_of(reader, &self.ledger, slot, id)

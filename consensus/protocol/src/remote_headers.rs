@@ -13,7 +13,6 @@ use smt_types::ShardAddress;
 use smt_types::header::CertifiedHeader;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What this replica knows of all other shards from their headers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RemoteHeaders {
     known: BTreeMap<ShardAddress, RemoteShard>,
@@ -41,13 +40,10 @@ impl RemoteHeaders {
         let remote = self.known.entry(shard).or_default();
         let before = *remote;
         remote.newest = remote.newest.max(epoch);
-        // If the header's cut has changed a channel with our shard, record its epoch in `linked`,
-        // and how many of our credits that shard has consumed.
         if let Some(change) = certified.changes.with(cx.id.node.shard) {
             remote.linked = remote.linked.max(epoch);
             remote.consumed = remote.consumed.max(change.received.count);
         }
-        // `HEADERS_MIN` is the number of epochs for which pruning always keeps headers.
         let is_old =
             epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0 && epoch != remote.linked;
         let row = stored::put(Column::Other, stored::shard_key(shard), remote);
@@ -71,13 +67,10 @@ impl RemoteHeaders {
         self.forked.contains(&shard)
     }
 
-    /// Returns how many of our credits `peer` has consumed, according to the headers that we have
-    /// of it.
     pub(crate) fn consumed_by(&self, peer: ShardAddress) -> u64 {
         self.known.get(&peer).map_or(0, |remote| remote.consumed)
     }
 
-    /// Loads what the store knows of other shards, after a start.
     pub(crate) fn restore(&mut self, cx: &Cx<'_>) {
         self.known = stored::remote_shards(cx.reader);
     }

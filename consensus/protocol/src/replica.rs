@@ -1,42 +1,16 @@
-//! The state machine of one replica of one shard. Its *driver*, the node or the simulator, calls
-//! [`Replica::step`] with each input and carries out the resulting [`Effects`], such as writes and
-//! messages.
+//! The state machine of one replica of one shard. Its [driver](crate::effect) calls
+//! [`Replica::step`] with each input and carries out the resulting [`Effects`].
 //!
-//! Each input goes to one handler:
-//!
-//! | message | handler | file |
-//! | --- | --- | --- |
-//! | a client's payment | `Certify::on_submit` | `certify/gateway.rs` |
-//! | `Batch` | `Certify::on_batch` | `certify/voter.rs` |
-//! | `Vote` | `Certify::on_vote` | `certify/gateway.rs` |
-//! | `Certificate`, `Applied` | `Certify::on_certificate`, `on_applied` | `certify/settle.rs` |
-//! | `Contested` | `Certify::on_contested` | `certify/contest.rs` |
-//! | `Excerpt` | `Certify::on_excerpt` | `certify/shelf.rs` |
-//! | `Report` | `Parts::on_report` | `epoch/report.rs` |
-//! | `Proposal`, `CutVote` | `Parts::on_proposal`, `on_cut_vote` | `epoch/agree.rs` |
-//! | `ViewChange` | `Parts::on_view_change` | `epoch/views.rs` |
-//! | `Decision` | `Parts::on_decision` | `epoch/execute.rs` |
-//! | `HeaderSignature`, `Header` | `Parts::on_header_signature`, `on_header` | `epoch/header.rs` |
-//! | `HandOver` | `Parts::on_hand_over` | `epoch/close.rs` |
-//! | `Credits`, `Chain` | `Links::on_credits`, `on_chain` | `links.rs` |
-//! | `Cursor` | `ChannelEnds::on_cursor` | `channel_ends.rs` |
-//! | a client's operation on an object | `Order::on_operate` | `order/gateway.rs` |
-//! | `Operations` | `Order::on_operations` | `order/gateway.rs` |
-//! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
-//! | `Standing` | `Order::on_standing` | `order/complaints.rs` |
-//! | results of running log entries | `Order::on_results` | `order/member.rs` |
-//! | `Ask`, `Evidence` | `Parts::on_ask`, `on_evidence` | `parts.rs` |
-//! | `Records` | `Parts::on_records` | `right_to_vote.rs` |
-//! | `Time` | `Parts::on_time` | `time_exchange.rs` |
-//!
-//! A message may bring a batch, credits or a log entry that the cut in progress is waiting for. Its
-//! handler is then followed by [`Parts::poll_epoch`].
+//! `on_message` shows which handler each message goes to. A message may bring a batch, credits or a
+//! log entry that the cut in progress is waiting for. Its handler is then followed by
+//! [`Parts::poll_epoch`].
 
 pub use crate::context::Voting;
 pub use crate::peer_clocks::ClockStatus;
 
 use crate::certify::Certify;
 use crate::channel_ends::ChannelEnds;
+use crate::channels::Channels;
 use crate::clocks::Clocks;
 use crate::config::Config;
 use crate::context::{Cx, Identity, RightToVote, Timer, Timers};
@@ -45,7 +19,6 @@ use crate::epoch::EpochState;
 use crate::epoch::close::replaced_with;
 use crate::epoch::vote_keeper::VoteKeeper;
 use crate::fetch::Fetcher;
-use crate::links::Links;
 use crate::order::Order;
 use crate::parts::Parts;
 use crate::peer_clocks::PeerClocks;
@@ -61,19 +34,15 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Committee, PublicKey, ReplicaIndex, Signer, Succession};
 use std::collections::BTreeSet;
 
-/// The state machine of one replica. Its driver owns it exclusively.
+/// The state machine of one replica.
 pub struct Replica<L> {
-    /// The replica's seat, committee, signing key and settings.
     pub(crate) id: Identity,
     pub(crate) ledger: L,
     pub(crate) clocks: Clocks,
     pub(crate) timers: Timers,
     pub(crate) round_trips: RoundTrips,
-    /// Whether the replica may sign at present.
     pub(crate) right: RightToVote,
-    /// The replicas against which evidence is stored, each with the kind of misbehaviour.
     pub(crate) misbehaviour: BTreeSet<(ReplicaIndex, &'static str)>,
-    /// The components that handle payments, cuts, credits, the log and requests for missing data.
     pub(crate) parts: Parts,
 }
 
@@ -94,7 +63,6 @@ impl<L: Ledger> Replica<L> {
         now: u64,
     ) -> Option<Self> {
         let Config { node: seat, network, params } = config;
-        // Make the ledger's cuts send credits along this network's routes.
         ledger.follow(network.routes);
         let first = network.committee(seat.shard)?.clone();
         if !first.has(seat.replica) && !seat.is_follower() {
@@ -132,7 +100,7 @@ impl<L: Ledger> Replica<L> {
                     VoteKeeper::new(&id.committee, node.replica),
                     now,
                 ),
-                links: Links::default(),
+                channels: Channels::default(),
                 channel_ends: ChannelEnds::default(),
                 order: Order::new(&id, now),
                 fetcher: Fetcher::default(),
@@ -187,7 +155,6 @@ impl<L: Ledger> Replica<L> {
         }
     }
 
-    /// Splits the replica into its parts and the context that they share during this step.
     fn split<'a>(
         &'a mut self,
         now: u64,
@@ -238,50 +205,33 @@ impl<L: Ledger> Replica<L> {
     /// A driver calls this while it has more inputs queued. Batches and log entries are made by
     /// timers, so the payments or operations of all these inputs then share one batch or entry.
     pub fn receive(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
-        // After a long pause between steps, the wall clock may have jumped. In that case this
-        // discards what we know about how it compares with our peers' clocks.
         self.right.clock.step(now);
-        // Our committee is closed once it has made its last cut.
         if self.parts.epoch.is_closed(&self.id) {
             self.change_committee(now, reader, effects);
         }
         let (parts, mut cx) = self.split(now, reader, effects);
         match input {
-            // A client submits a payment. Here and below, `token` identifies the client's request,
-            // so that the driver can pass the answer on.
             Input::Submit(token, payment) => parts.certify.on_submit(&mut cx, token, payment),
             Input::Message(from, message) => on_message(parts, &mut cx, from, message),
             Input::Operate(token, operation) => parts.order.on_operate(&mut cx, token, operation),
-            // A client wants to read up-to-date state. It is answered once our state includes every
-            // operation whose result any client had received before this request.
             Input::Confirm(token) => parts.order.on_confirm(&mut cx, token),
-            // A client waits for this position of the log, so request the entries up to it from our
-            // peers.
             Input::Await(position) => parts.order.on_await(&mut cx, position),
-            // Our operator now approves these changes of keys, rules or budgets, instead of any
-            // earlier ones. Our reports will list them.
             Input::Approve(approved) => parts.epoch.approved = approved,
-            // A peer has connected. If it is in our shard, request its time and the records that it
-            // has seen us sign.
             Input::Met(peer) => on_met(&mut cx, peer),
-            // The programs thread has run some log entries. A decided cut may have been waiting for
-            // their results, so try to execute it.
+            // A decided cut may have been waiting for these results.
             Input::Ran(results) => {
                 parts.order.on_results(&mut cx, results);
                 if parts.epoch.decision.is_some() {
                     parts.poll_epoch(&mut cx);
                 }
             }
-            // Only time has passed, and `step` handles the timers.
             Input::Tick => {}
         }
     }
 
-    /// Switches to the next committee if the old one's last header is certified. It must run at the
-    /// beginning of a step, because it reads what earlier steps have written.
+    /// This must run at the beginning of a step, because it reads what earlier steps have written.
     fn change_committee(&mut self, now: u64, reader: &dyn Reader, effects: &mut Effects) {
         let (parts, mut cx) = self.split(now, reader, effects);
-        // Send the hand-over out, and get the shard's committees including the next one.
         let Some(succession) = parts.hand_over(&mut cx) else { return };
         let (id, committee) = (&mut self.id, succession.newest().clone());
         let stored = stored::succession(reader, succession.at(smt_types::Epoch(0)));
@@ -300,10 +250,8 @@ impl<L: Ledger> Replica<L> {
             voting => self.right.voting = voting,
         }
         (self.id.node, self.id.committee, self.id.succession) = (node, committee, succession);
-        // Stamps include the replica's index, which changes if it has gained or lost its seat.
         self.clocks.move_to(node);
         let (parts, mut cx) = self.split(now, reader, effects);
-        // Discard the old committee's votes and locks, but keep waiting payments and operations.
         parts.open_committee(&mut cx);
     }
 
@@ -324,7 +272,6 @@ impl<L: Ledger> Replica<L> {
     /// replica's key. Nothing is written, so the replica may vote again after a restart. If the
     /// other node has signed anything meanwhile, the peers' records will reveal that.
     pub fn step_back(&mut self, reason: String, effects: &mut Effects) {
-        // Report the event only if voting had not been stopped already.
         if self.right.step_back(&reason) {
             effects.out.push(Effect::Event(Event::NotVoting(reason)));
         }
@@ -343,11 +290,8 @@ impl<L: Ledger> Replica<L> {
     }
 }
 
-/// Decides whether the replica with `key` is a member of `committee` or a follower. Returns its id
-/// in that role, and its initial right to vote.
-///
-/// `known` has all known committees, including later ones. The replica is a member only if its key
-/// has `seat` both in `committee` and in the newest known committee.
+/// Returns the replica's id as a member or follower, and its initial right to vote. It is a member
+/// only if its key has `seat` both in `committee` and in the newest of the `known` committees.
 fn role(
     seat: NodeId,
     key: &PublicKey,
@@ -356,7 +300,6 @@ fn role(
     reader: &dyn Reader,
 ) -> (NodeId, Voting) {
     if committee.seats(seat.replica, key) && known.newest().seats(seat.replica, key) {
-        // `planted` is false unless a test of the simulator has switched this deliberate bug on.
         if is_store_newer_than_seat(seat.replica, key, known, reader)
             && !planted(Bug::VoteFromAbsentState)
         {
@@ -366,8 +309,6 @@ fn role(
         }
         return (seat, Voting::Starting(BTreeSet::new()));
     }
-    // The replica is a follower, so choose the explanation. If its key once had the seat, name the
-    // epoch of the hand-over that replaced the key.
     let last = known.committees().rev().find(|served| served.seats(seat.replica, key));
     let reason = match last.and_then(|last| known.hand_over_after(last.since())) {
         _ if seat.is_follower() => {
@@ -400,9 +341,6 @@ fn is_store_newer_than_seat(
     stored::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
 }
 
-/// Returns why a message must be ignored, or `None` if it should be handled. A message is ignored
-/// if it belongs to another committee, or is for the log of a committee that has closed. It is also
-/// ignored if it relies on the vote of a seat that is excluded because it is being replaced.
 fn why_irrelevant(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored> {
     let is_signed_log =
         matches!(message, Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_));
@@ -413,13 +351,9 @@ fn why_irrelevant(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignor
     }
 }
 
-/// Passes a peer's message to its handler, and then advances the cut if it may have been waiting
-/// for that message.
 fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: VerifiedMessage) {
-    // If the message is a batch, `payments` has the ids and slots that its verification computed.
     let (message, payments) = message.into_parts();
     if from.shard == cx.me().shard {
-        // By default, a request for missing data goes first to the peer that we heard from last.
         parts.fetcher.note_sender(from.replica);
     }
     if let Some(reason) = why_irrelevant(parts, cx, &message) {
@@ -429,11 +363,9 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         }
         return cx.ignore(reason);
     }
-    let Parts { certify, epoch, links, channel_ends, order, fetcher } = parts;
+    let Parts { certify, epoch, channels, channel_ends, order, fetcher } = parts;
     // An arm with a value tells whether the cut in progress may have been waiting for the message.
-    // The other arms return at once.
     let may_advance_cut = match message {
-        // `vote` is the gateway's own vote.
         Message::Batch(batch, vote) => {
             certify.on_batch(cx, fetcher, from, (*batch, payments), vote.map(|vote| *vote))
         }
@@ -447,24 +379,20 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
                 &named_by,
             )
         }
-        // `advice` has the voter's reasons for the payments that it has not accepted.
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
         Message::Certificate(certificate) => {
             certify.on_certificate(cx, fetcher, from, *certificate)
         }
-        // The next two bring credits from another shard. `Credits` has the newest ones with a
-        // header that proves them, and `Chain` has credits without a header. `named_sources` lists
-        // the incoming credits that the cut in progress needs.
-        Message::Chain(part) => links.on_chain(cx, from, &part, &epoch.named_sources(cx)),
-        Message::Credits(credits) => links.on_credits(cx, from, *credits, &epoch.named_sources(cx)),
+        Message::Chain(part) => channels.on_chain(cx, from, &part, &epoch.named_sources(cx)),
+        Message::Credits(credits) => {
+            channels.on_credits(cx, from, *credits, &epoch.named_sources(cx))
+        }
         Message::Cursor(cursor) => return channel_ends.on_cursor(cx, from, cursor),
         Message::Applied(applied) => return certify.on_applied(cx, fetcher, from, *applied),
-        // A payer has signed these two payments for one slot.
         Message::Contested(pair) => return certify.on_contested(cx, from.replica, *pair),
         Message::Report(report) => return parts.on_report(cx, from, *report),
         Message::Proposal(proposal) => return parts.on_proposal(cx, from, *proposal),
         Message::CutVote(vote) => return parts.on_cut_vote(cx, from, *vote),
-        // A peer moves to a later view of the cut, and may attach its highest prepared value.
         Message::ViewChange(change, value) => {
             return parts.on_view_change(cx, from, *change, value.map(|v| *v));
         }
@@ -473,15 +401,12 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         Message::Header(header) => return parts.on_header(cx, *header),
         Message::HandOver(hand_over) => return parts.on_hand_over(cx, from, *hand_over),
         Message::Evidence(evidence) => return parts.on_evidence(cx, *evidence),
-        // `Ask` is a peer's request for data that it lacks. `Records` and `Time` answer our
-        // requests for our own records and for the peer's wall clock.
         Message::Ask(ask) => return parts.on_ask(cx, from, ask),
         Message::Records(records) => return parts.on_records(cx, from, *records),
         Message::Time(time) => return parts.on_time(cx, from, time),
         Message::Operations(operations) => {
             return order.on_operations(cx, from, operations.into_inner());
         }
-        // The cut in progress may be waiting for this entry.
         Message::Entry(entry, vote) => {
             let wanted = parts.epoch.wanted_entries(cx);
             order.on_entry(cx, from, *entry, vote.map(|vote| *vote), wanted);
@@ -503,61 +428,37 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
     }
 }
 
-/// Passes a timer that is due to its handler.
+/// Passes a due [`Timer`] to its handler. The variants describe what each does.
 fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
     let Parts { certify, epoch, order, fetcher, .. } = parts;
     match timer {
-        // As a gateway, make batches of the payments that are ready.
         Timer::Flush => certify.on_flush_timer(cx),
-        // Retransmit our batch to the voters that have not answered.
         Timer::Batch(digest) => certify.on_batch_timer(cx, digest),
-        // In a triad, we have asked only one peer to vote on this batch. That peer is late, so ask
-        // the other peer too.
         Timer::Spared(digest) => certify.ask_spared(cx, digest),
-        // Retry or give up the payment that waits in the mempool for this slot.
         Timer::Pending(slot) => certify.on_pending_timer(cx, slot),
-        // Make the first check on the payments that have been in the mempool for a while.
         Timer::Waits => certify.on_waits_timer(cx),
-        // As a voter, check whether the payments that we have locked in this batch are certified.
         Timer::Locks(digest) => certify.on_locks_timer(cx, fetcher, digest),
-        // Put locked payments that still have no certificate into our own mempool.
         Timer::Relock => certify.on_relock_timer(cx),
-        // Write more of the index by which queries find the payments of executed cuts.
         Timer::Index => certify.index.on_timer(cx),
-        // Publish the certified header of epoch `number`, unless another replica has done so.
         Timer::Publish(number) => epoch.on_publish_timer(cx, number),
-        // As the proposer, stop waiting for more reports than a quorum, and propose.
         Timer::Propose => {
             epoch.propose_armed = false;
             parts.poll_epoch(cx);
         }
-        // The next epoch begins.
         Timer::Epoch => parts.on_epoch_timer(cx),
-        // The last cut has announced a change of keys, rules or budgets, so report for the next cut
-        // without waiting for the end of the epoch.
         Timer::Report => parts.report_early(cx),
-        // This view of the cut has timed out, or its messages are due to be retransmitted.
         Timer::View(number, view) => parts.on_view_timer(cx, number, view),
-        // Check whether our header of epoch `number` already has a quorum of signatures.
         Timer::Certify(number) => parts.certify_header(cx, number),
-        // Continue to execute a decided cut. A large cut takes several steps.
         Timer::Execute => parts.execute(cx),
-        // Evict batches from memory, because a cut has been executed or is late.
         Timer::Forget => parts.forget(cx),
-        // Send new operations out or, as the sequencer, put them into an entry.
         Timer::Order => order.on_flush_timer(cx),
-        // The sequencer may make an entry: a task is due or the budget has refilled (`Tasks`), or
-        // it has waited long enough for the votes on earlier entries (`Entry`).
         Timer::Tasks | Timer::Entry => order.advance(cx),
-        // Retransmit or give up the operations and entries that still wait. If we now suspect the
-        // sequencer, report at once, so that a cut can replace it.
+        // If we now suspect the sequencer, report at once, so that a cut can replace it.
         Timer::WaitingCheck => {
             order.on_waiting_check_timer(cx);
             parts.report_early(cx);
         }
-        // Request whatever is missing from our peers.
         Timer::Ask => parts.on_ask_timer(cx),
-        // Let our partners check the credits that our cuts have consumed.
         Timer::Cursors => parts.channel_ends.send_cursors(cx),
     }
 }

@@ -7,13 +7,11 @@
 //! all ids. So the invariant is that it knows every used id above its floor. Replicas remember
 //! different spans, which is why ids are checked only when voting, and never when applying.
 //!
-//! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A voter
-//! also refuses a payment if that id is used.
+//! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A
+//! voter also refuses a payment if that id is used.
 //!
 //! Each id in a cut gets a row in `Column::Request`, which outlasts its epoch. The rows are written
 //! late (`index.rs`), so recent ids are kept in memory too. That also spares new ids a read.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
@@ -26,13 +24,11 @@ use smt_types::{Address, Canonical as _, Epoch, Payment, PaymentId, RequestId};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-/// How long an id stays in memory after its time, in microseconds.
 const RECENT_US: u64 = 15_000_000;
 
 /// How far a floor can be ahead of a correct clock, in microseconds.
 const AHEAD_US_MAX: u64 = 3 * MAX_DRIFT_US;
 
-/// The maximum number of ids that are forgotten in one step.
 const SLICE_ROWS: usize = 1024;
 
 /// The fewest old ids in a batch for which one scan of the store is cheaper than a look-up of each.
@@ -41,7 +37,6 @@ const SCAN_IDS_MIN: usize = 4;
 /// The number of rows that are scanned for each such id. Together they cost about half a look-up.
 const SCAN_ROWS_PER_ID: usize = 8;
 
-/// The key of [`Span`] in `Column::Kept`.
 const SPAN: &[u8] = b"ids";
 
 /// Why a replica refuses a request id.
@@ -53,7 +48,6 @@ pub enum Spent {
     TooOld,
 }
 
-/// Describes the ids that the store holds.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 struct Span {
     /// The floor, in microseconds since 1970.
@@ -63,7 +57,6 @@ struct Span {
     lowered_us: u64,
     /// The newest cut whose ids the store has.
     epoch: Epoch,
-    /// The number of rows.
     count: u64,
 }
 
@@ -80,7 +73,6 @@ pub(crate) fn inherit(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<It
     Some(written.chain([span]))
 }
 
-/// The payment that has used an id.
 #[derive(Clone, Copy, Debug)]
 struct Use {
     payment: PaymentId,
@@ -96,7 +88,6 @@ struct Recent {
     len: usize,
 }
 
-/// Returns the second in which a time lies.
 fn second(time_us: u64) -> u64 {
     time_us / 1_000_000
 }
@@ -106,7 +97,7 @@ impl Recent {
         self.seconds.get(&second(key.time_us()))?.get(key)
     }
 
-    /// Records a use. One that is in no cut may be undone, so it never replaces one that is.
+    /// A use that is in no cut may be undone, so it never replaces one that is.
     fn insert(&mut self, key: RequestKey, new: Use) {
         let second = second(key.time_us());
         if !self.seconds.contains_key(&second) {
@@ -131,8 +122,8 @@ impl Recent {
         }
     }
 
-    /// Removes the uses for which `is_gone` holds, among the seconds before that of `end_us`. Returns
-    /// the start of the first second that has lost one.
+    /// Removes the uses for which `is_gone` holds, among the seconds before that of `end_us`.
+    /// Returns the start of the first second that has lost one.
     fn remove_before(&mut self, end_us: u64, is_gone: impl Fn(&Use) -> bool) -> Option<u64> {
         let mut first_us = None;
         let is_emptied = |second: &u64, ids: &mut Table<RequestKey, Use>| {
@@ -145,7 +136,6 @@ impl Recent {
         first_us
     }
 
-    /// Returns the number of ids in the seconds after that of `time_us`.
     fn count_after(&self, time_us: u64) -> u64 {
         // Count the other ids, because only their number has a bound.
         let due = self.seconds.range(..=second(time_us)).map(|(_, ids)| ids.len()).sum();
@@ -160,7 +150,6 @@ struct Scanned {
     rows: Table<RequestKey, PaymentId>,
 }
 
-/// The request ids that this replica knows.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
     span: Span,
@@ -168,7 +157,7 @@ pub(crate) struct Requests {
     recent: Recent,
     /// The latest time that an id can have if it is only in the store.
     stored_us: u64,
-    /// How many of the ids were dated ahead at the newest cut. They cannot be forgotten yet.
+    /// How many ids were dated ahead at the newest cut, and so cannot be forgotten yet.
     ahead: u64,
     /// The rows that the store still lacks, for ids that came with a fetched state.
     adopted: Vec<Write>,
@@ -235,7 +224,6 @@ impl Requests {
         scanned.keys = *scanned.keys.start()..=end;
     }
 
-    /// Returns why this replica would refuse a payer's id, or `None` if the id is unused.
     pub(crate) fn spent(
         &self,
         reader: &dyn Reader,
@@ -270,20 +258,18 @@ impl Requests {
         user(id.revoked()).or_else(|| user(id))
     }
 
-    /// Records the id of a payment that this replica has applied.
     pub(crate) fn add_applied(&mut self, payer: &Address, id: RequestId, payment: PaymentId) {
         if let Some(key) = RequestKey::new(payer, id).filter(|_| !planted(Bug::IgnoreAppliedIds)) {
             self.recent.insert(key, Use { payment, epoch: None });
         }
     }
 
-    /// Frees the ids of the applied payments that are in no cut and for which `is_undone` holds.
     pub(crate) fn undo(&mut self, is_undone: impl Fn(&PaymentId) -> bool) {
         self.recent
             .remove_before(u64::MAX, |used| used.epoch.is_none() && is_undone(&used.payment));
     }
 
-    /// Records the ids of a cut whose rows are not written yet. Returns how many rows they add.
+    /// Records the ids of a cut whose rows are not written yet, and returns their number.
     pub(crate) fn add_unwritten(&mut self, epoch: Epoch, payments: &[JoinedPayment]) -> u64 {
         let mut rows = 0u64;
         for joined in payments {
@@ -317,8 +303,7 @@ impl Requests {
         self.store_span(cx);
     }
 
-    /// Drops ids from memory that are no longer recent. The store must have the rows of all cuts up
-    /// to `stored`.
+    /// Drops old ids from memory. The store must have the rows of all cuts up to `stored`.
     pub(crate) fn evict(&mut self, cx: &Cx<'_>, stored: Epoch) {
         let old_us = cx.clocks.cut_us().saturating_sub(RECENT_US);
         let is_written = |used: &Use| used.epoch.is_some_and(|epoch| epoch <= stored);
@@ -365,7 +350,6 @@ impl Requests {
         cx.write(stored::put(Column::Kept, SPAN.to_vec(), &self.span));
     }
 
-    /// Returns the floor, in microseconds since 1970.
     pub(crate) fn floor_us(&self) -> u64 {
         self.span.floor_us
     }

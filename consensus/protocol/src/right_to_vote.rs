@@ -28,12 +28,10 @@ pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
 }
 
 impl Parts {
-    /// Handles a peer's answer, which has the newest records that the peer has seen us sign. If our
-    /// store lacks one of them, and pruning does not explain that, `lost_record` stops this replica
-    /// from voting permanently. If nothing is missing, the replica starts to vote once it forms a
-    /// quorum with the peers that have answered.
+    /// Checks the records that a peer has seen us sign against our store. If one is missing that
+    /// was not pruned, this replica stops voting for good. If none is missing, the replica starts
+    /// to vote once it forms a quorum with the peers that have answered.
     pub(crate) fn on_records(&mut self, cx: &mut Cx<'_>, from: NodeId, records: Records) {
-        // Each `check_own_…` function makes this comparison for one kind of record.
         for vote in records.votes.iter() {
             self.certify.check_own_vote(cx, vote);
         }
@@ -67,7 +65,6 @@ impl Parts {
         {
             cx.lost_record("a view change");
         }
-        // Our store must have this very batch under its number, unless that number is pruned.
         if let Some(batch) = &records.batch
             && cx.numbered(cx.me().replica, batch.header.number) != Some(batch.header.digest())
             && !cx.is_number_deleted(cx.me().replica, batch.header.number)
@@ -99,42 +96,31 @@ impl Parts {
             let Some(state) = self.certify.batches.get(&digest) else { continue };
             let gateway = cx.id.peer(state.batch.header.gateway);
             // Vote, unless the other two replicas of a triad have already made the batch final, or
-            // our committee is closing and so takes no new work (`is_working`).
+            // our committee is closing.
             if !state.voted && !state.is_final_without_us(cx.id) && cx.is_working() {
                 self.certify.vote_on(cx, digest, gateway);
             }
             if gateway.replica == me {
-                // A restarted gateway finishes its open batches first. This timer fires at once,
-                // and retransmits the batch to the voters that have not answered.
+                // A restarted gateway finishes its open batches first.
                 cx.arm(0, Timer::Batch(digest));
             }
-            // Mark the batch as one that may need a new applied record. `settle` then applies all
-            // payments that it can, and signs those records.
             self.certify.dirty.insert(digest);
         }
         self.certify.settle(cx);
         self.certify.sign_pending_receipts(cx);
-        // Sign the headers of the cuts that we have executed meanwhile, and resend our messages for
-        // the current view of the cut in progress.
         self.epoch.sign_open_headers(cx);
         self.epoch.repeat(cx);
-        // Clients may be waiting for a read that this replica must first confirm as up to date, by
-        // signing an empty operation for the log.
+        // Clients may be waiting for a confirmed read.
         self.order.flush_soon(cx);
-        // Vote on the log's entries, and make new ones if we are the sequencer.
         self.order.advance(cx);
-        // If making our next batch of payments has been postponed, do it now.
         self.certify.flush_if_delayed(cx);
-        // A cut has announced a reconfiguration, so do not wait for the end of the epoch.
         if self.epoch.announced.is_some() {
             self.report_early(cx);
         }
-        // Propose, vote on or execute the cut in progress, as far as that is possible.
         self.poll_epoch(cx);
     }
 
-    /// Returns recent records of each kind that the peer `asker` has signed. The peer
-    /// checks them against its store in `on_records`.
+    /// Returns recent records of each kind that the peer `asker` has signed.
     pub(crate) fn records_of(&self, cx: &Cx<'_>, asker: ReplicaIndex) -> Records {
         let reader = cx.reader;
         let mut votes: BTreeMap<ReplicaIndex, Vote> = BTreeMap::new();
@@ -156,16 +142,13 @@ impl Parts {
         let live = [Phase::Prepare, Phase::Commit].into_iter().filter_map(vote);
         let mut cut_votes: Vec<_> = live.collect();
         if cut_votes.is_empty() {
-            // We have no cut vote of the asker in memory. That happens just after a cut, or if the
-            // asker has been offline for long. Use its newest vote in a decided cut instead, which
-            // is in the store.
+            // Just after a cut, or if the asker has long been offline, use its newest vote in a
+            // decided cut.
             cut_votes.extend(
                 stored::seen(reader, asker)
                     .filter(|vote| vote.committee == cx.id.committee.digest()),
             );
         }
-        // If none of the asker's batches is in memory, load its highest-numbered one from the
-        // store.
         let stored = batch.is_none().then(|| cx.newest_number(asker)).flatten();
         let stored = stored.and_then(|number| cx.numbered(asker, number));
         let stored =

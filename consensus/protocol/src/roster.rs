@@ -1,5 +1,5 @@
 //! The known committees of all shards (protocol.md 10.3). They start from genesis, and each later
-//! one is proven by a *hand-over*: its keys, with the certified last header of its predecessor.
+//! one is proven by a [`HandOver`].
 
 use crate::config::Network;
 use crate::ports::Reader;
@@ -12,11 +12,10 @@ use smt_types::{
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
-/// Each shard's `Succession`: its committees since genesis, with the hand-overs between them.
 type Shards = BTreeMap<ShardAddress, Arc<Succession>>;
 
-/// The committees whose signatures count. Clones share their state, and a committee is never
-/// removed once it is known.
+/// The *roster*: the committees whose signatures count. Clones share their state, and a committee
+/// is never removed once it is known.
 ///
 /// The node or simulator uses the roster to verify incoming messages. The replica's state machine
 /// does not use it, and reads its committee from the store instead.
@@ -39,13 +38,11 @@ impl Roster {
         Roster(Arc::new(RwLock::new(self.read().clone())))
     }
 
-    /// Takes the read lock. Poisoning is ignored, because each change is complete before the lock
-    /// is released.
+    /// Poisoning is ignored, because each change is complete before the lock is released.
     fn read(&self) -> RwLockReadGuard<'_, Shards> {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Replaces the known committees of a shard with `later`, if that ends with a newer committee.
     fn learn(&self, later: Succession) {
         let mut shards = self.0.write().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = shards.get_mut(&later.newest().shard())
@@ -102,7 +99,6 @@ impl Roster {
     pub fn take(&self, hand_over: &HandOver, checker: &dyn Checker) -> Result<HandOver, Refused> {
         let header = &hand_over.header;
         let known = self.of(header.shard).ok_or(Refused::Foreign("hand-over"))?;
-        // Check that the header names the committee of its epoch.
         self.signer_of(header)?;
         // If that committee is known to have closed, accept only the header that closed it.
         if let Some(first) = known.hand_over_after(header.epoch) {
@@ -122,9 +118,7 @@ impl Roster {
         Ok(hand_over.clone())
     }
 
-    /// Builds a request for the hand-overs that this roster lacks. The request lists the first
-    /// epoch of each shard's newest known committee, and omits shards that still have their genesis
-    /// committee.
+    /// Builds a request for the hand-overs that this roster lacks.
     #[must_use]
     pub fn ask(&self) -> Ask {
         let shards = self.read();

@@ -1,8 +1,8 @@
 //! The route that a credit takes from its payer's shard to its payee's.
 //!
-//! A shard's address has one base-3 digit, or *trit*, per level of the hierarchy. A *district* is a
-//! triangle of 27 shards, or the whole of a smaller network. So the last three trits select a shard
-//! within its district, and the leading trits select the district.
+//! A *district* is a triangle of 27 shards, or the whole of a smaller network. So the last three
+//! trits of an address select a shard within its district, and the leading trits select the
+//! district.
 //!
 //! Only adjacent shards exchange credits. Two shards are *adjacent* if they are in one district, or
 //! if their addresses differ in exactly one trit.
@@ -105,21 +105,19 @@ impl Routes {
         total.saturating_mul(weight).checked_div(weights.saturating_sub(1)).unwrap_or(0).max(1)
     }
 
-    /// Returns the index of the first trit in which the districts of two shards differ, or `None`
-    /// if the shards are in the same district.
     fn first_wrong_trit(self, here: ShardAddress, home: ShardAddress) -> Option<u8> {
         (0..here.level().saturating_sub(self.district_levels))
             .find(|at| here.trit(*at) != home.trit(*at))
     }
 }
 
-/// Returns the shard whose address consists of the first `length` trits of `head` and the remaining
-/// trits of `tail`.
-fn spliced(head: ShardAddress, length: u8, tail: ShardAddress) -> ShardAddress {
-    let size = ShardAddress::count(tail.level().saturating_sub(length));
+/// Returns the shard whose address consists of the first `length` trits of `front` and the
+/// remaining trits of `back`.
+fn spliced(front: ShardAddress, length: u8, back: ShardAddress) -> ShardAddress {
+    let size = ShardAddress::count(back.level().saturating_sub(length));
     let offset = |shard: ShardAddress| shard.index().checked_rem(size).unwrap_or(0);
-    let index = head.index().saturating_sub(offset(head)).saturating_add(offset(tail));
-    ShardAddress::new(tail.level(), index).unwrap_or(tail)
+    let index = front.index().saturating_sub(offset(front)).saturating_add(offset(back));
+    ShardAddress::new(back.level(), index).unwrap_or(back)
 }
 
 #[cfg(test)]

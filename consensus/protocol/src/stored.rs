@@ -1,14 +1,6 @@
 //! The keys of stored records, and typed functions that read them and build their writes.
-//! `ports::Column` documents the layout of each column.
-//!
-//! This file uses these terms:
-//!
-//! - A *row* is a key with its value. In the layout of a key, ‖ is concatenation.
-//! - *Our* records are those that this replica has signed.
-//! - A batch is identified by the digest of its header, so `header: &Digest` names a batch.
-//! - A batch is *forgotten* when it is evicted from memory. That writes a *note*, by which pruning
-//!   later finds the batch.
-//! - A gateway's *watermark* is the highest of its batch numbers that has been pruned.
+//! [`Column`] documents the layout of each column. A batch is identified by the digest of its
+//! header, so `header: &Digest` names a batch.
 
 mod kept;
 mod log;
@@ -46,7 +38,8 @@ pub fn undo_key(epoch: Epoch) -> Vec<u8> {
     vec![epoch.0.to_le_bytes()[0]]
 }
 
-/// Returns the key of the note for a batch that was forgotten when `epoch` was the newest cut.
+/// Returns the key of the eviction record for a batch that left memory when `epoch` was the newest
+/// cut.
 #[must_use]
 pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
     let mut key = epoch_key(epoch);
@@ -54,13 +47,13 @@ pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
     key
 }
 
-/// Returns the writes that mark a batch as forgotten while `epoch` is the newest cut. Its note goes
-/// into the column `notes`, which determines when the batch is pruned.
-pub(crate) fn forget(notes: Column, header: &BatchHeader, epoch: Epoch) -> [Write; 3] {
+/// Returns the writes that record a batch's eviction from memory while `epoch` is the newest cut.
+/// The record goes into `column`, which determines when the batch is pruned.
+pub(crate) fn forget(column: Column, header: &BatchHeader, epoch: Epoch) -> [Write; 3] {
     let digest = header.digest();
     [
         delete(Column::Live, digest.0.to_vec()),
-        put(notes, forgotten_key(epoch, &digest), &(header.gateway, header.number)),
+        put(column, forgotten_key(epoch, &digest), &(header.gateway, header.number)),
         put(Column::Forgotten, last_forgotten_key(&digest), &epoch),
     ]
 }
@@ -96,8 +89,8 @@ pub fn number_key(since: Epoch, gateway: ReplicaIndex, number: BatchNumber) -> V
     [watermark_key(since, gateway), number.0.to_be_bytes().to_vec()].concat()
 }
 
-/// Returns the key in [`Column::Forgotten`] that holds the epoch in which a batch was last
-/// forgotten. It sorts after all notes.
+/// Returns the key in [`Column::Forgotten`] that holds the epoch in which a batch was last evicted.
+/// It sorts after all eviction records.
 pub(crate) fn last_forgotten_key(header: &Digest) -> Vec<u8> {
     forgotten_key(Epoch(u64::MAX), header)
 }
@@ -198,7 +191,7 @@ pub fn received_key(payee: &Address, epoch: Epoch, number: u64) -> Vec<u8> {
     history_key(payee, epoch, 1, number)
 }
 
-/// Returns the key of a row in an account's history. `side` is 0 for the payer and 1 for the payee.
+/// `side` is 0 for the payer and 1 for the payee.
 fn history_key(address: &Address, epoch: Epoch, side: u8, number: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(49);
     key.extend(address.0);
@@ -234,7 +227,6 @@ pub fn delete(column: Column, key: Vec<u8>) -> Write {
 /// What the store keeps of a batch, together with this replica's vote on it, if any.
 pub type StoredBatch = (Excerpt, Option<Vote>);
 
-/// Returns the write that stores a whole batch as a [`StoredBatch`], without copying it first.
 pub(crate) fn put_batch(digest: &Digest, batch: &Batch, vote: Option<&Vote>) -> Write {
     put(Column::Batch, digest.0.to_vec(), &(batch.as_excerpt(), vote))
 }
@@ -245,13 +237,12 @@ pub fn shelved(reader: &dyn Reader) -> impl Iterator<Item = (Excerpt, Certificat
         .filter_map(|(_, value)| Canonical::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
 }
 
-/// Reads and decodes the value at `key`. Returns `None` if it is missing or cannot be decoded.
+/// Returns `None` if the value is missing or cannot be decoded.
 pub(crate) fn get<T: Canonical>(reader: &dyn Reader, column: Column, key: &[u8]) -> Option<T> {
     T::from_bytes(&reader.get(column, key)?, MAX_MESSAGE_BYTES).ok()
 }
 
-/// Reads and decodes the values of up to `limit` rows whose keys start with `prefix`, from the key
-/// `from` on. Skips values that cannot be decoded.
+/// Like [`Reader::range`], but decodes the values, and skips those that cannot be decoded.
 fn scan<T: Canonical>(
     reader: &dyn Reader,
     column: Column,
@@ -263,8 +254,7 @@ fn scan<T: Canonical>(
     rows.iter().filter_map(|(_, value)| T::from_bytes(value, MAX_MESSAGE_BYTES).ok()).collect()
 }
 
-/// The number of rows that [`rows`] reads at once. It is limited because some rows are megabytes
-/// long.
+/// The page size of [`rows`], which is limited because some rows are megabytes long.
 const PAGE_ROWS: usize = 256;
 
 /// Returns all rows whose keys start with `prefix`, at or after `from`, in key order, read a page
@@ -278,7 +268,6 @@ pub fn rows<'a>(
     let mut next = Some(from.to_vec());
     let pages = std::iter::from_fn(move || {
         let page = reader.range(column, prefix, &next.take()?, PAGE_ROWS);
-        // The next page starts just after this page's last key. A short page is the last one.
         next = page
             .last()
             .filter(|_| page.len() >= PAGE_ROWS)
@@ -300,8 +289,6 @@ pub fn batch(reader: &dyn Reader, header: &Digest) -> Option<StoredBatch> {
     get(reader, Column::Batch, &header.0)
 }
 
-/// Returns the payment that this replica has voted for at `slot`, if that lock is in the store. A
-/// lock moves there when its batch is forgotten before a cut has decided the slot.
 pub(crate) fn lock(reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
     get(reader, Column::Lock, &slot_key(slot))
 }
@@ -331,8 +318,9 @@ pub fn number(
     get(reader, Column::Number, &number_key(since, gateway, number))
 }
 
-/// Returns the highest batch number of a gateway whose row has been pruned. The caller must assume
-/// that we have voted on every number up to that watermark, even if the number has no row.
+/// Returns a gateway's *watermark*: the highest of its batch numbers whose row has been pruned. The
+/// caller must assume that we have voted on every number up to that watermark, even if the number
+/// has no row.
 #[must_use]
 pub fn watermark(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
     get(reader, Column::Number, &watermark_key(since, gateway))
@@ -378,14 +366,12 @@ pub fn retired(reader: &dyn Reader) -> Option<String> {
     scan(reader, Column::Retired, &[], &[], 1).pop()
 }
 
-/// Returns why one particular signing key has stopped voting permanently, if it has. `row` is the
-/// public key, or is empty for a key of the genesis committee.
+/// Returns why a signing key has stopped voting for good, if it has. `row` is the public key, or is
+/// empty for a key of the genesis committee.
 pub(crate) fn retired_at(reader: &dyn Reader, row: &[u8]) -> Option<String> {
     get(reader, Column::Retired, row)
 }
 
-/// The prefix of the rows in [`Column::Kept`] that record when the store was first used with a
-/// signing key.
 const HELD: &[u8] = b"held";
 
 /// Returns the wall time at which this store first ran with `key`, in microseconds. It is 0 if the
@@ -402,7 +388,6 @@ pub fn put_held_since(key: &PublicKey, time_us: u64) -> Write {
     put(Column::Kept, [HELD, key.as_bytes().as_slice()].concat(), &time_us)
 }
 
-/// The maximum number of hand-overs in one answer.
 const HAND_OVERS_MAX: usize = 64;
 
 /// Returns the write that stores a hand-over. The caller must have verified the hand-over.
@@ -415,7 +400,6 @@ pub fn put_hand_over(hand_over: &HandOver) -> Write {
     )
 }
 
-/// Returns whether the hand-over after epoch `closing` of a shard is stored.
 pub(crate) fn has_hand_over(reader: &dyn Reader, shard: ShardAddress, closing: Epoch) -> bool {
     reader.get(Column::HandOver, &shard_number_key(shard, closing.0)).is_some()
 }
@@ -436,9 +420,7 @@ pub fn succession(reader: &dyn Reader, genesis: &Arc<Committee>) -> Succession {
 /// Returns the hand-overs that a peer lacks, in answer to its
 /// [`Ask::HandOvers`](smt_types::message::Ask::HandOvers).
 ///
-/// `known` has the first epoch of the newest committee that the peer knows of each shard. For an
-/// unlisted shard, the peer knows only the genesis committee. The answer is limited in size, and
-/// the listed shards come first.
+/// `known` is the list of that request.
 #[must_use]
 pub fn hand_overs_for(reader: &dyn Reader, known: &[(ShardAddress, Epoch)]) -> Vec<Message> {
     let known: std::collections::BTreeMap<ShardAddress, Epoch> = known.iter().copied().collect();
@@ -532,7 +514,7 @@ pub struct StoredHeader {
     /// The header.
     pub header: smt_types::SnapshotHeader,
     /// The channels with other shards that the header's cut has changed.
-    pub changes: smt_types::header::LinkChanges,
+    pub changes: smt_types::header::ChannelChanges,
     /// This replica's signature, if it has signed the header.
     pub signed: Option<SignedHeader>,
 }
@@ -608,7 +590,6 @@ pub fn payment(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoc
     Some((cut_batch(reader, epoch, batch)?, index, epoch))
 }
 
-/// Returns the key of a batch in [`Column::CutBatch`].
 pub(crate) fn cut_batch_key(epoch: Epoch, number: u16) -> Vec<u8> {
     [&epoch.0.to_be_bytes()[..], &number.to_be_bytes()].concat()
 }
@@ -641,17 +622,14 @@ pub fn void_payment(reader: &dyn Reader, id: &PaymentId) -> Option<(SignedPaymen
     Some((get(reader, Column::VoidPayment, &void_key(epoch, id))?, epoch))
 }
 
-/// Returns the payment that has used a request id, if the store remembers it.
 pub(crate) fn request(reader: &dyn Reader, key: &RequestKey) -> Option<PaymentId> {
     get(reader, Column::Request, &key.to_key())
 }
 
-/// Returns the write that records which payment has used a request id.
 pub(crate) fn put_request(key: &RequestKey, payment: &PaymentId) -> Write {
     put(Column::Request, key.to_key(), payment)
 }
 
-/// Returns the key of a void payment in [`Column::Voided`] and [`Column::VoidPayment`].
 pub(crate) fn void_key(epoch: Epoch, id: &PaymentId) -> Vec<u8> {
     [&epoch_key(epoch)[..], &id.0.0].concat()
 }
@@ -665,8 +643,7 @@ pub(crate) fn put_void(id: &PaymentId, slot: &Slot, epoch: Epoch) -> [Write; 2] 
     ]
 }
 
-/// Returns the key in [`Column::Outbox`] or [`Column::Inbox`] of the parcel that brings a channel
-/// to `count` credits. It consists of the other shard and the number of the parcel's last credit.
+/// Returns the key of the parcel that brings a channel to `count` credits.
 pub(crate) fn parcel_key(peer: ShardAddress, count: u64) -> Vec<u8> {
     shard_number_key(peer, count.saturating_sub(1))
 }
@@ -692,7 +669,6 @@ pub fn parcel(
     (found.before().count <= number).then_some(found)
 }
 
-/// Returns the parcel that brings the channel with `peer` to exactly `count` credits.
 pub(crate) fn parcel_ending_at(
     reader: &dyn Reader,
     column: Column,

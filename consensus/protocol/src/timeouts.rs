@@ -1,7 +1,7 @@
 //! The timeouts that depend on the distance between replicas, and the measurement of the round trip
 //! from which they are derived (protocol.md 5.8).
 //!
-//! A [`Wait`] lasts a fixed time or a number of round trips, whichever is longer. So on a *near*
+//! A [`Wait`] lasts a fixed time or a number of round trips, whichever is longer. So on a near
 //! network, with a round trip up to [`RoundTrip::NEAR`], nothing depends on the measurement.
 //!
 //! The samples come from the requests by which replicas compare their clocks. Three rules keep
@@ -24,7 +24,6 @@ pub const SAMPLES: usize = 4;
 /// expire because a nearby peer that has crashed must not hide how far away the others are.
 const SILENT_US: u64 = 25_000_000;
 
-/// The maximum number of times that exponential backoff doubles a timeout.
 const DOUBLINGS_MAX: u8 = 4;
 
 /// The kinds of timeouts.
@@ -135,7 +134,6 @@ impl RoundTrip {
     }
 }
 
-/// The newest round trips to one peer.
 #[derive(Clone, Copy, Debug)]
 struct Samples {
     /// The samples, newest first. A peer's first sample fills the whole array.
@@ -143,7 +141,6 @@ struct Samples {
     answered_at: u64,
 }
 
-/// Measures the committee's [`RoundTrip`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RoundTrips {
     peers: BTreeMap<ReplicaIndex, Samples>,
@@ -165,7 +162,7 @@ impl RoundTrips {
         self.longest.is_far()
     }
 
-    /// Records a sample: the member `from` has just answered a request that was sent at `asked_at`.
+    /// Records that the member `from` has just answered a request that was sent at `asked_at`.
     pub(crate) fn take(
         &mut self,
         now: u64,

@@ -1,12 +1,11 @@
 //! Decides which replicas stay connected to each other.
 //!
 //! A replica's *partners* are its committee, and the replica with the same index in each
-//! [adjacent](crate::routes) shard. Two shards are adjacent if they are in the same district (a
-//! triangle of 27 shards), or if their addresses differ in exactly one trit.
+//! [adjacent](crate::routes) shard.
 //!
-//! So the number of partners grows slowly: each level of the hierarchy above a district adds two.
-//! The replicas of any triangle are also connected among themselves, so the triangle's gossip needs
-//! no replica outside it.
+//! The number of partners grows slowly: each level of the hierarchy above a district adds two. The
+//! replicas of any triangle are also connected among themselves, so the triangle's gossip needs no
+//! replica outside it.
 //!
 //! Clients' requests are not relayed from partner to partner. A node connects directly to the shard
 //! that a request is for, so that no node in between can drop or read the request.

@@ -7,7 +7,7 @@
 //! not voted yet, so the certificate's two votes come from its two peers, which have both verified
 //! the payers' signatures. The replica then skips these signatures, and does not vote on the batch.
 //!
-//! Checks that depend on the replica's state are left to the *core*, the replica's state machine.
+//! Checks that depend on the replica's state are left to the core, the replica's state machine.
 
 mod committee;
 pub(crate) mod verified;
@@ -45,7 +45,6 @@ const CERTIFICATES_KNOWN: usize = 1_024;
 /// The number of verified operations that a gate remembers, which is a few seconds' worth.
 const OPERATIONS_KNOWN: usize = 8_192;
 
-/// Converts the error from verifying a certified header into the reason for refusing its message.
 fn header_refused(error: HeaderError) -> Refused {
     if matches!(error, HeaderError::Foreign(_)) {
         Refused::Foreign("header")
@@ -81,7 +80,7 @@ impl Gate {
         &self.roster
     }
 
-    /// Checks the signature of a client's payment. The core checks what depends on state.
+    /// Checks the signature of a client's payment.
     ///
     /// # Errors
     /// [`Refused::Signature`].
@@ -162,17 +161,14 @@ impl Gate {
                 self.header(&batch.header, false)?;
             }
             Message::HandOver(hand_over) => {
-                // `take` verifies the hand-over and adds it to the roster. If the roster has it
-                // already, `take` returns that verified copy instead, so pass its result on.
+                // If the roster has the hand-over already, `take` returns that verified copy
+                // instead, so pass its result on.
                 let message = Message::HandOver(Box::new(self.roster.take(hand_over, checker)?));
                 return Ok(VerifiedMessage { message, payments });
             }
-            // Requests (`Ask`), credits without a header (`Chain`) and cursors have no signatures,
-            // and may come from any shard.
             Message::Ask(_) | Message::Chain(_) | Message::Cursor(_) => {}
             _ if from.shard != here => return Err(Refused::Foreign("message")),
             Message::HeaderSignature(signed) => {
-                // Verify the signature against the committee that served in the header's epoch.
                 self.for_committee(&self.roster.signer_of(&signed.header)?.0).message(&message)?;
             }
             _ => {
@@ -225,10 +221,9 @@ impl Gate {
         self.checker.check_all(&ours.filter_map(signatures).flatten().collect::<Vec<_>>());
     }
 
-    /// Verifies a certified header.
-    ///
-    /// The keys of a closed committee might have leaked since it closed. So only its last header is
-    /// accepted, unless `accepts_old` is set. Callers set that for the headers of our own shard.
+    /// Verifies a certified header. The keys of a closed committee might have leaked since it
+    /// closed. So only its last header is accepted, unless `accepts_old` is set. Callers set that
+    /// for the headers of our own shard.
     fn header(&self, certified: &CertifiedHeader, accepts_old: bool) -> Result<(), Refused> {
         let (committee, is_old) = self.roster.signer_of(&certified.header)?;
         if is_old && !accepts_old {
@@ -251,7 +246,6 @@ impl Gate {
         self.checker.as_ref()
     }
 
-    /// Returns a view of this gate that verifies records against `committee`.
     fn for_committee<'a>(&'a self, committee: &'a Committee) -> CommitteeGate<'a> {
         let Gate { node, network, checker, valid, certified, .. } = self;
         CommitteeGate {

@@ -23,7 +23,6 @@ pub(crate) fn replaced<'a>(
     }
     let mut replaced = BTreeSet::new();
     for credits in by_payer.values() {
-        // The newest attempt so far with each request id.
         let mut newest = BTreeMap::new();
         for credit in credits.values() {
             // A forged credit can name the hash of a payment whose other fields it does not have.

@@ -1,10 +1,9 @@
-//! Chooses and verifies each shard's *base state*: the state from which a restart continues that
-//! shard of a stopped network. `last_cut.rs` does this as its first step.
+//! Chooses and verifies each shard's [`Base`] state.
 //!
-//! The candidates come from *exports*, the untrusted extracts of the stopped network's stores. A
-//! state is a candidate only if it is *proven*, which means that an honest seat has signed it. If
-//! the exports cannot prove that a state includes everything that was final, the shard is *in
-//! doubt*, and the operators must choose its header.
+//! The candidates come from untrusted [`Export`]s. A state is a candidate only if it
+//! is *proven*, which means that an honest seat has signed it. If the exports cannot prove that a
+//! state includes everything that was final, the shard is *in doubt*, and the operators must choose
+//! its header.
 
 use crate::error::RestartError;
 use crate::evidence::Evidence;
@@ -20,10 +19,8 @@ use smt_types::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// An export with the name of its file.
 pub(crate) type Named = (String, Export);
 
-/// Everything that the exports contain about one shard.
 pub(crate) struct Sources<'a> {
     pub(crate) shard: ShardAddress,
     /// The shard's committees since genesis, as far as the exports' hand-overs prove them.
@@ -31,24 +28,20 @@ pub(crate) struct Sources<'a> {
     pub(crate) exports: Vec<&'a Named>,
     /// The verified headers of this shard that were found in other shards' stores.
     pub(crate) seen: Vec<&'a CertifiedHeader>,
-    /// What receipts and archives prove about this shard.
     pub(crate) evidence: Vec<&'a Evidence>,
     pub(crate) checker: &'a dyn Checker,
     genesis_header: &'a SnapshotHeader,
 }
 
-/// The state from which a shard is continued.
+/// A shard's *base state*: the state from which a restart continues it. Any later cuts of the shard
+/// are *lost*.
 pub(crate) struct Base<'a> {
-    /// The name of the export's file, for errors.
     name: &'a str,
     pub(crate) export: &'a Export,
-    /// Whether the shard has two proven headers of one epoch.
     pub(crate) is_forked: bool,
     /// Whether the shard has certified later cuts, and lost too many stores to still have them.
     pub(crate) has_lost_cuts: bool,
-    /// The exports that the operators could choose instead, including this one.
     candidates: Vec<&'a Named>,
-    /// The shard's entry in the restart's report.
     pub(crate) end: ShardEnd,
 }
 
@@ -67,9 +60,6 @@ impl Base<'_> {
     }
 }
 
-/// Groups the exports by shard, in shard order. Also collects each shard's hand-overs and certified
-/// headers from all exports, and ignores those with invalid signatures. Fails if an export belongs
-/// to another network.
 pub(crate) fn by_shard<'a>(
     network: &'a Network,
     exports: &[&'a Named],
@@ -105,7 +95,6 @@ pub(crate) fn by_shard<'a>(
         let sources =
             all.get_mut(&export.header().shard).filter(|_| export.header().network == network.id);
         sources.ok_or_else(|| invalid(name, "it belongs to another network"))?.exports.push(named);
-        // `neighbours` has the newest headers of other shards that the export's store held.
         for certified in &export.neighbours {
             let sources = all.get_mut(&certified.header.shard);
             if let Some(sources) = sources.filter(|of| {
@@ -126,8 +115,8 @@ impl<'a> Sources<'a> {
     /// Chooses the shard's base state, and records in the result whether the shard is in doubt.
     ///
     /// `chosen` has the digests of the headers that the operators have chosen. A proven state with
-    /// such a header is preferred, and otherwise the newest proven state is used. Fails if the shard
-    /// has no proven state, or an invalid export.
+    /// such a header is preferred, and otherwise the newest proven state is used. Fails if the
+    /// shard has no proven state, or an invalid export.
     pub(crate) fn choose(&self, chosen: &[Digest]) -> Result<Base<'a>, RestartError> {
         self.exports.iter().try_for_each(|(name, export)| {
             self.check_cut(export).map_err(|why| invalid(name, why))
@@ -189,8 +178,6 @@ impl<'a> Sources<'a> {
         Ok(Base { name, export, is_forked, has_lost_cuts, candidates, end })
     }
 
-    /// Describes the doubt about a shard, and lists the headers that the operators can choose from.
-    /// Returns `None` if there is no doubt or they have already chosen.
     pub(crate) fn undecided(&self, base: &Base<'_>, chosen: &[Digest]) -> Option<String> {
         let doubt = base.end.doubt.as_ref().filter(|_| !chosen.contains(&base.digest()))?;
         let line = |(name, export): &&Named| {
@@ -207,16 +194,12 @@ impl<'a> Sources<'a> {
         ))
     }
 
-    /// Builds the ledger of a base state, and verifies that its accounts and objects match the
-    /// state's header.
     pub(crate) fn open(
         &self,
         base: &Base<'_>,
         genesis: &Genesis,
     ) -> Result<ShardLedger, RestartError> {
         let name = base.name;
-        // `parts` are the roots and sums behind the header's state root, and `contents` are the
-        // accounts and objects themselves. `start_state` recomputes the former from the latter.
         let (parts, contents) =
             (base.export.state.opening.parts, base.export.state.contents.clone());
         let ledger = ShardLedger::from_contents(genesis, self.shard, contents, parts.log.position);
@@ -279,7 +262,6 @@ impl<'a> Sources<'a> {
         if is_decided { Ok(()) } else { Err("no quorum has decided its cut".to_owned()) }
     }
 
-    /// Returns the certified headers that are known from other shards and from archives.
     fn certified_headers(&self) -> impl Iterator<Item = &SnapshotHeader> {
         let archived = self.evidence.iter().filter_map(|evidence| evidence.cut.as_ref());
         self.seen.iter().map(|certified| &certified.header).chain(archived)
@@ -297,7 +279,8 @@ impl<'a> Sources<'a> {
         for (_, export) in &self.exports {
             let CertifiedHeader { header, signatures, .. } = &export.state.opening.certified;
             let committee = self.succession.at(header.epoch);
-            // A replica signs a header twice: `digest` with ed25519, and `message` for the circuits.
+            // A replica signs a header twice: `digest` with ed25519, and `message` for the
+            // circuits.
             let (digest, message) = (header.digest(), self.checker.header_message(header));
             let valid = signatures.iter().filter(|signature| {
                 header.is_of(committee)
@@ -328,7 +311,6 @@ fn point(header: &SnapshotHeader) -> (Epoch, Digest) {
     (header.epoch, header.digest())
 }
 
-/// Returns the epoch and digest of the header's predecessor.
 fn point_before(header: &SnapshotHeader) -> Option<(Epoch, Digest)> {
     Some((Epoch(header.epoch.0.checked_sub(1)?), header.predecessor))
 }

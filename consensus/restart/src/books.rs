@@ -1,9 +1,7 @@
-//! The accounts of the whole network during the *last cut*, the single cut with which a restart
-//! settles all shards of a stopped network.
+//! The accounts of the whole network during the [last cut](crate::LastCut).
 //!
-//! Each shard enters the last cut with its *base state*, the state that was recovered from its
-//! stores. Any later cuts of that shard are *lost*. All shards are handled together here, so every
-//! credit reaches its payee at once.
+//! Each shard enters it with its [base state](crate::base::Base). All shards are handled together
+//! here, so every credit reaches its payee at once.
 //!
 //! A key is debited only for a payment that it has signed and can fund. A credit in another shard
 //! is no such proof, because that shard may have invented it.
@@ -22,7 +20,7 @@ const SKIPPED_MAX: u64 = 1 << 20;
 /// The strength of the evidence for a payment, weakest first. If two payments have the same payer
 /// and seq, the last cut executes the payment with the stronger evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Claim {
+pub(crate) enum Assurance {
     /// A quorum has voted for the payment.
     Certified,
     /// The payment has a receipt, or is in a lost cut.
@@ -48,18 +46,16 @@ pub(crate) struct Books<'a> {
     /// second time.
     early: BTreeMap<PaymentId, Vec<Credit>>,
     /// The proposed payments that have not been made yet, by slot.
-    candidates: BTreeMap<Slot, BTreeMap<PaymentId, (Claim, Credit)>>,
+    candidates: BTreeMap<Slot, BTreeMap<PaymentId, (Assurance, Credit)>>,
     /// The slots that a lost cut must have voided, unless it gave them to other payments.
     pub(crate) voided: BTreeSet<Slot>,
     /// The messages and replies that have been credited to objects, in order.
     pub(crate) brought: Vec<Credit>,
-    /// The payments that have been made.
     pub(crate) made: Vec<Credit>,
     /// The seqs of each payer that were skipped to make a later payment.
     pub(crate) skipped: Vec<(Address, Range<u64>)>,
     /// The credits that each shard's history has to record, apart from its fees.
     pub(crate) recorded: BTreeMap<ShardAddress, Vec<Credit>>,
-    /// The fees and the price of gas that each shard has collected.
     pub(crate) fees: BTreeMap<ShardAddress, Amount>,
 }
 
@@ -83,7 +79,6 @@ impl<'a> Books<'a> {
         }
     }
 
-    /// Adds the accounts of a base state.
     pub(crate) fn open(&mut self, accounts: &[(Address, Account)]) {
         let position = |account: &Account| Position {
             balance: account.balance.0.into(),
@@ -97,8 +92,6 @@ impl<'a> Books<'a> {
         self.accounts.get(address).copied().unwrap_or_default()
     }
 
-    /// Adds `amount`, which can be negative, to a balance. As in an ordinary cut, an amount of 0
-    /// does not create an account.
     pub(crate) fn add(&mut self, address: Address, amount: i128) {
         if amount != 0 {
             let balance = &mut self.accounts.entry(address).or_default().balance;
@@ -122,7 +115,6 @@ impl<'a> Books<'a> {
         }
     }
 
-    /// Debits the payer for a credit's amount and fee, and delivers the credit.
     pub(crate) fn send(&mut self, credit: Credit) {
         if credit.payer.is_object() && credit.is_recorded() {
             self.record(credit.payer, &credit);
@@ -144,12 +136,10 @@ impl<'a> Books<'a> {
         }
     }
 
-    /// Adds a credit to the history of the shard of `account`.
     fn record(&mut self, account: Address, credit: &Credit) {
         self.recorded.entry(account.shard(self.genesis.level)).or_default().push(credit.clone());
     }
 
-    /// Removes and returns the first early credit that has this id and satisfies the predicate.
     fn take_early(&mut self, id: &PaymentId, is_match: impl Fn(&Credit) -> bool) -> Option<Credit> {
         let credits = self.early.get_mut(id)?;
         credits.iter().position(is_match).map(|index| credits.remove(index))
@@ -183,13 +173,12 @@ impl<'a> Books<'a> {
         refusal.inspect(|refusal| self.debit(refusal.payer, refusal.amount)).is_some()
     }
 
-    /// Adds a user's signed payment, whose seq is unused, to the candidates for the last cut.
-    pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) {
+    pub(crate) fn propose(&mut self, payment: Credit, assurance: Assurance) {
         let is_early = self.early.get(&payment.payment).is_some_and(|all| all.contains(&payment));
-        let claim = if is_early { Claim::Credited } else { claim };
+        let assurance = if is_early { Assurance::Credited } else { assurance };
         let rivals =
             self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default();
-        rivals.insert(payment.payment, (claim, payment));
+        rivals.insert(payment.payment, (assurance, payment));
     }
 
     /// Makes the proposed payments in the order of each payer's seqs, as far as they are funded.
@@ -199,8 +188,9 @@ impl<'a> Books<'a> {
         loop {
             self.make_funded(all.clone());
             // The money for an unfunded payment may be lost. A later final payment then passes it.
-            let is_due =
-                |(claim, it): &(Claim, Credit)| *claim > Claim::Certified && self.funds(it);
+            let is_due = |(assurance, it): &(Assurance, Credit)| {
+                *assurance > Assurance::Certified && self.funds(it)
+            };
             let due = Vec::from_iter(all.iter().filter_map(|it| self.winners(*it).find(is_due)));
             if due.is_empty() {
                 break;
@@ -236,14 +226,13 @@ impl<'a> Books<'a> {
         }
     }
 
-    /// Returns whether the payer's balance covers a payment and its fee.
     fn funds(&self, payment: &Credit) -> bool {
         let cost = i128::from(payment.amount.0).saturating_add(self.genesis.limits.fee().0.into());
         self.position(&payment.payer).balance >= cost
     }
 
     /// Returns the strongest candidate at each of a payer's unused seqs, in order.
-    fn winners(&self, payer: Address) -> impl Iterator<Item = (Claim, Credit)> {
+    fn winners(&self, payer: Address) -> impl Iterator<Item = (Assurance, Credit)> {
         let next = self.position(&payer).next_seq;
         let end = Seq(next.0.saturating_add(SKIPPED_MAX));
         let own = self.candidates.range(Slot { payer, seq: next }..Slot { payer, seq: end });
@@ -256,25 +245,23 @@ impl<'a> Books<'a> {
     /// if they are known to be void, or if a later payment is final.
     fn next_payment(&self, payer: Address) -> Option<Credit> {
         let (next_seq, mut winners) = (self.position(&payer).next_seq, self.winners(payer));
-        let (claim, payment) = winners.next()?;
+        let (assurance, payment) = winners.next()?;
         let is_void = |seq| self.voided.contains(&Slot { payer, seq: Seq(seq) });
         let may_skip = (next_seq.0..payment.seq.0).all(is_void)
-            || claim > Claim::Certified
-            || winners.any(|(later, _)| later > Claim::Certified);
+            || assurance > Assurance::Certified
+            || winners.any(|(later, _)| later > Assurance::Certified);
         may_skip.then_some(payment)
     }
 
-    /// Returns the payment with the strongest claim to a slot (one seq of one payer). Returns
-    /// `None` if two claims are equally strong, which can happen only after a fork.
-    fn winner(&self, slot: &Slot) -> Option<(Claim, Credit)> {
+    /// Returns the payment with the strongest evidence for a slot. Returns `None` if two are
+    /// equally strong, which can happen only after a fork.
+    fn winner(&self, slot: &Slot) -> Option<(Assurance, Credit)> {
         let rivals = self.candidates.get(slot)?;
-        let strongest = rivals.values().map(|(claim, _)| *claim).max()?;
-        let mut winners = rivals.values().filter(|(claim, _)| *claim == strongest);
+        let strongest = rivals.values().map(|(assurance, _)| *assurance).max()?;
+        let mut winners = rivals.values().filter(|(assurance, _)| *assurance == strongest);
         winners.next().filter(|_| winners.next().is_none()).cloned()
     }
 
-    /// Executes a proposed payment: it advances the payer's seq, debits the payer and credits the
-    /// payee.
     fn make(&mut self, payment: Credit) {
         self.candidates
             .entry(Slot { payer: payment.payer, seq: payment.seq })

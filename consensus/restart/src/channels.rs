@@ -1,6 +1,6 @@
 //! Compares the two ends of every channel between shards, to find the credits that a restart must
-//! still deliver or account for. Each end is taken from its shard's *base state*, the state from
-//! which the shard is continued.
+//! still deliver or account for. Each end is taken from its shard's [base
+//! state](crate::base::Base).
 //!
 //! There are three cases:
 //!
@@ -10,8 +10,7 @@
 //!
 //! The same procedure handles all three cases. A channel's parcels form a hash chain, and each end
 //! of the channel is a point on that chain (a `Channel`). The procedure follows the chain back from
-//! both points until they meet. The parcels come from *exports*, the data extracted from the
-//! stopped replicas' stores.
+//! both points until they meet.
 
 use crate::base::{Base, Named, Sources};
 use smt_consensus::routes::Routes;
@@ -19,7 +18,6 @@ use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::{Digest, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Where the ends of the channels differ.
 #[derive(Default)]
 pub(crate) struct Differences {
     /// The credits that the sender's base state has sent and the receiver's has not consumed.
@@ -28,7 +26,6 @@ pub(crate) struct Differences {
     /// The credits that the receiver's base state has consumed, although the sender's has not sent
     /// them.
     pub(crate) early: Vec<Credit>,
-    /// The channels that cannot be compared because parcels are missing.
     pub(crate) unexplained: Vec<Unexplained>,
 }
 
@@ -62,8 +59,6 @@ impl Parcels<'_> {
     }
 }
 
-/// Compares the two ends of every channel, and returns the credits by which they differ. For each
-/// shard, `shards` has what the exports contain about it, and its base state.
 pub(crate) fn compare(
     shards: &[(Sources<'_>, Base<'_>)],
     exports: &[Named],
@@ -73,12 +68,12 @@ pub(crate) fn compare(
     let parcels = Parcels(all.map(|parcel| (parcel.after().chain, parcel)).collect());
     let mut ends: BTreeMap<(ShardAddress, ShardAddress), [Channel; 2]> = BTreeMap::new();
     for (Sources { shard, .. }, base) in shards {
-        // A link has this shard's ends of both channels with `peer`: its outbox and its cursor.
-        for link in base.export.state.opening.links.0.iter() {
-            let [sent, _] = ends.entry((*shard, link.peer)).or_default();
-            *sent = link.sent;
-            let [_, received] = ends.entry((link.peer, *shard)).or_default();
-            *received = link.received;
+        // Each entry has this shard's ends of both channels with `peer`: its outbox and its cursor.
+        for pair in base.export.state.opening.channels.0.iter() {
+            let [sent, _] = ends.entry((*shard, pair.peer)).or_default();
+            *sent = pair.sent;
+            let [_, received] = ends.entry((pair.peer, *shard)).or_default();
+            *received = pair.received;
         }
     }
 
@@ -101,7 +96,6 @@ pub(crate) fn compare(
     differences
 }
 
-/// Returns the number of hops from shard `here` to the shard of a credit's payee.
 fn hops_left(routes: Routes, here: ShardAddress, credit: &Credit) -> usize {
     let home = credit.payee.shard(here.level());
     std::iter::successors(Some(here), |at| Some(routes.next(*at, home)))

@@ -1,5 +1,4 @@
-//! The errors of a restart, which builds a new genesis from the stores of a stopped network. An
-//! *export* is the data that has been extracted from one of these stores.
+//! The errors of a restart.
 
 use smt_ledger::LedgerError;
 use smt_ledger::objects::TooMuchGas;

@@ -1,5 +1,4 @@
-//! Reads an *export* from a stopped replica's store: everything that a restart needs from that
-//! store to build a new genesis.
+//! Reads an [`Export`] from a stopped replica's store.
 //!
 //! An export holds no secret key, so operators can exchange their exports. The restart does not
 //! trust an export, and verifies what it uses.
@@ -13,7 +12,7 @@ use smt_ledger::{Contents, ShardLedger, history};
 use smt_trie::History;
 use smt_types::credit::Parcel;
 use smt_types::cut::Decision;
-use smt_types::header::{CertifiedHeader, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChanges};
 use smt_types::log::{Entry, LogCertificate};
 use smt_types::message::NodeId;
 use smt_types::report::Report;
@@ -32,7 +31,7 @@ pub const RECENT_CREDIT_BYTES: usize = 16 << 20;
 /// are at most this many epochs apart.
 const EARLIER_HEADERS: usize = 4_096;
 
-/// What one store knows about the last state of its shard.
+/// An *export*: everything that a restart needs from one store.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub struct Export {
     /// The replica or follower that the store belonged to.
@@ -82,7 +81,6 @@ impl State {
         is_decided.then_some(State { opening, decision, history, contents })
     }
 
-    /// Returns the log entries that follow the cut in its term.
     fn later_entries(&self, store: &dyn Reader) -> Vec<Entry> {
         let term = self.decision.as_ref().map_or(Epoch(0), |cut| cut.value.log.term);
         let next = self.opening.parts.log.position.saturating_add(1);
@@ -96,8 +94,9 @@ impl State {
         let certified = epochs.find_map(|at| certified_header(store, network, ledger.shard(), at));
         let certified = certified.filter(|found| found.header.epoch < ledger.epoch())?;
         let epoch = certified.header.epoch;
-        let (contents, links) = ledger.undo_to(store, epoch)?;
-        let opening = Opening { certified, parts: history::stored_parts(store, epoch)?.0, links };
+        let (contents, channels) = ledger.undo_to(store, epoch)?;
+        let opening =
+            Opening { certified, parts: history::stored_parts(store, epoch)?.0, channels };
         State::read(store, opening, contents)
     }
 }
@@ -119,7 +118,7 @@ impl Export {
         let certified = certified_header(store, network, node.shard, epoch)
             .or_else(|| own_header(store, epoch))
             .ok_or(RestartError::Store(epoch))?;
-        let opening = Opening { certified, parts: ledger.parts(), links: ledger.channels() };
+        let opening = Opening { certified, parts: ledger.parts(), channels: ledger.channels() };
         let state =
             State::read(store, opening, ledger.contents()).ok_or(RestartError::Store(epoch))?;
         let fallback = State::fallback(store, network, &ledger);
@@ -136,13 +135,11 @@ impl Export {
         let remotes = stored::remote_shards(store);
         for peer in network.routes.adjacent(node.shard) {
             let remote = remotes.get(&peer).copied().unwrap_or_default();
-            // `linked` is the peer's newest header that has changed a channel with us, and
-            // `offered` is the number of credits that the peer had sent us by then.
             let linked = stored::header(store, peer, remote.linked);
             let offered = linked
                 .as_ref()
                 .and_then(|linked| linked.changes.with(node.shard))
-                .map(|link| link.sent.count);
+                .map(|pair| pair.sent.count);
             let (sent, received) = (ledger.outbox(peer).count, ledger.cursor(peer).count);
             // Export three ranges of credits: those that we have sent, those that we have recently
             // consumed, and those that have arrived but are not consumed yet.
@@ -241,14 +238,13 @@ fn certified_header(
         let header = network.genesis_headers_in(shard).first()?.clone();
         return Some(CertifiedHeader {
             header,
-            changes: LinkChanges::default(),
+            changes: ChannelChanges::default(),
             signatures: Bounded::default(),
         });
     }
     stored::header(store, shard, epoch)
 }
 
-/// Returns the header that the store's replica has computed for `epoch`, with its signature if any.
 fn own_header(store: &dyn Reader, epoch: Epoch) -> Option<CertifiedHeader> {
     let own = stored::own_header(store, epoch)?;
     let signatures =
@@ -259,7 +255,6 @@ fn own_header(store: &dyn Reader, epoch: Epoch) -> Option<CertifiedHeader> {
 /// Returns the batches that may still have payments outside any cut, and those of the cuts from
 /// `oldest` to `newest`, each with its votes.
 fn batches(store: &dyn Reader, oldest: Epoch, newest: Epoch) -> Vec<(Excerpt, Vec<Vote>)> {
-    // `Column::Live` lists the batches that the replica had in memory.
     let live = stored::rows(store, Column::Live, &[], &[])
         .filter_map(|(key, _)| key.try_into().ok().map(Digest));
     let mut digests: BTreeSet<Digest> = live.collect();

@@ -1,19 +1,19 @@
-//! Executes the *last cut* of a stopped network, whose result becomes the state of a new genesis.
+//! Executes the [`LastCut`] of a stopped network, whose result becomes the state of a new genesis.
 //! It is one cut for all shards together, and leaves no money in flight.
 //!
-//! Its inputs are *exports*, the data extracted from the surviving stores. It has five steps:
+//! Its inputs are [`Export`]s. It has five steps:
 //!
-//! 1. Choose each shard's *base state* among the exports. Any later cuts of that shard are *lost*.
+//! 1. Choose each shard's [base state](crate::base::Base) among the exports.
 //! 2. Deliver the credits that were in flight between the base states.
 //! 3. Run the fixed log entries that follow each base state.
 //! 4. Make the signed and certified payments that are not in the base states. A shard that has
-//!    *ended* has all that was final in its base state, so it needs neither this step nor step 3.
-//! 5. Check that the balances add up to the old supply. Money that the exports do not account for
-//!    is a *discrepancy*, which the operators must settle by adjusting balances.
+//!    ended has all that was final in its base state, so it needs neither this step nor step 3.
+//! 5. Check that the balances add up to the old supply. The operators must settle any
+//!    [discrepancy](crate::settle) by adjusting balances.
 
 use crate::attempts;
 use crate::base::{self, Base, Named, Sources};
-use crate::books::{Books, Claim};
+use crate::books::{Assurance, Books};
 use crate::channels::{self, Differences};
 use crate::error::RestartError;
 use crate::evidence::Evidence;
@@ -66,7 +66,8 @@ pub struct Choices {
     pub is_copy: bool,
 }
 
-/// The old network after its last cut.
+/// The old network after its *last cut*, which completes what was in progress in all shards at
+/// once.
 #[derive(Debug)]
 pub struct LastCut {
     /// What the cut has done.
@@ -108,8 +109,6 @@ impl LastCut {
         if let Some(unused) = choices.headers.iter().find(is_unused) {
             return Err(RestartError::Header(*unused));
         }
-        // Describe each shard whose last header is in doubt and has not been chosen by the
-        // operators.
         let undecided: String = shards
             .iter()
             .filter_map(|(sources, base)| sources.undecided(base, &choices.headers))
@@ -117,8 +116,6 @@ impl LastCut {
         if !undecided.is_empty() && !choices.is_copy {
             return Err(RestartError::Undecided(undecided));
         }
-        // Compare the two ends of each channel. `early` are the credits that a base state has
-        // received although the sender's base state has not sent them.
         let Differences { in_flight, early, unexplained } =
             channels::compare(&shards, exports, network.routes);
         let has_ended =
@@ -140,12 +137,9 @@ impl LastCut {
                 ..Report::default()
             },
         };
-        // Load the accounts of all base states, and credit the money in flight.
         shards.iter().for_each(|(_, base)| cut.books.open(&base.export.state.contents.accounts));
         in_flight.into_iter().for_each(|credit| cut.books.deliver(credit));
 
-        // `stopped` holds one shard's objects. `waiting` collects the messages and replies that
-        // they have not run yet, which the new network will deliver.
         let (mut objects, mut waiting) = (BTreeMap::new(), Vec::new());
         for (sources, base) in &shards {
             let mut stopped = Stopped::new(&sources.open(base, genesis)?, base.export.header());
@@ -158,7 +152,6 @@ impl LastCut {
             cut.report.shards.push(base.end.clone());
         }
         cut.make_payments();
-        // Add the messages and replies that this cut has credited to objects.
         waiting.append(&mut cut.books.brought);
         // Drop the messages that were already refused and refunded in a lost cut.
         waiting.retain(|credit| credit.is_reply() || !cut.books.reclaim_if_refused(credit));
@@ -218,36 +211,30 @@ impl LastCut {
     }
 }
 
-/// The working state of the last cut.
 struct Cut<'a> {
     inputs: Inputs<'a>,
-    /// The accounts of all shards, and the payments that are candidates for this cut.
     books: Books<'a>,
     /// The signed payments at unused seqs, whether or not they are made.
     signed: BTreeMap<PaymentId, SignedPayment>,
     report: Report,
     entries: Vec<(ShardAddress, Entry)>,
-    /// The payments, void slots and entries of each shard.
     bodies: BTreeMap<ShardAddress, Body>,
 }
 
 impl Cut<'_> {
-    /// Runs the fixed log entries that follow a shard's base state on its objects, and applies
-    /// their gas fees and outgoing credits to the accounts.
     fn run_entries(&mut self, sources: &Sources<'_>, base: &Base<'_>, stopped: &mut Stopped) {
         for entry in sources.fixed_entries(base) {
             self.entries.push((sources.shard, entry.clone()));
             let ((operations, gas_fees), mut outcomes) = (stopped.run(entry), Vec::new());
-            // The registry holds the money with which gas was bought, so it pays the fee account.
             self.books.charge(registry_of(sources.shard), gas_fees);
             for ran in operations {
                 outcomes.push(RanOperation::new(
                     ran.id,
                     ran.ordinal,
                     &ran.outcome,
-                    &ran.notes.events,
+                    &ran.outputs.events,
                 ));
-                ran.notes.sent.into_iter().for_each(|credit| self.books.send(credit));
+                ran.outputs.sent.into_iter().for_each(|credit| self.books.send(credit));
             }
             let (header, items) = (entry.signed.header.clone(), entry.items.to_vec());
             let body = self.bodies.entry(sources.shard).or_default();
@@ -259,7 +246,9 @@ impl Cut<'_> {
     /// receipt or an archived cut. Lists those in the report that cannot be candidates.
     fn make_candidates(&mut self, sources: &Sources<'_>, base: &Base<'_>, stopped: &Stopped) {
         let mut open = Vec::new();
-        for (id, (signed @ SignedPayment { payment, signature }, claim)) in claims(sources, base) {
+        for (id, (signed @ SignedPayment { payment, signature }, assurance)) in
+            assured_payments(sources, base)
+        {
             let credit = Credit::of_payment(payment);
             // Votes do not prove that the payer has signed, if too many seats were dishonest.
             if payment.seq >= self.books.position(&credit.payer).next_seq
@@ -268,7 +257,7 @@ impl Cut<'_> {
                 && self.inputs.checker.check(&payment.payer, &id.0, signature)
             {
                 self.signed.insert(id, signed.clone());
-                open.push((credit, claim, payment.request));
+                open.push((credit, assurance, payment.request));
             }
         }
 
@@ -279,20 +268,19 @@ impl Cut<'_> {
             .filter(|credit| base.end.doubt.is_some() && sources.shard.contains(&credit.payer));
         let by_signed = attempts::replaced(open.iter().map(|it| &it.0), &self.signed);
         let by_credit = attempts::replaced(open.iter().map(|it| &it.0).chain(lost), &self.signed);
-        for (credit, claim, request) in open {
+        for (credit, assurance, request) in open {
             let is_replaced = by_signed.contains(&credit.payment)
-                || (claim == Claim::Certified && by_credit.contains(&credit.payment));
+                || (assurance == Assurance::Certified && by_credit.contains(&credit.payment));
             // The side of a fork that goes on may have paid the same id at another seq.
             if is_replaced || (base.is_forked && stopped.may_have_used(&credit.payer, request)) {
                 self.books.voided.insert(Slot { payer: credit.payer, seq: credit.seq });
                 self.leave_out(&credit, Reason::IdUsed);
             } else {
-                self.books.propose(credit, claim);
+                self.books.propose(credit, assurance);
             }
         }
     }
 
-    /// Executes the candidates of all shards, and lists those in the report that are left out.
     fn make_payments(&mut self) {
         for (credit, reason) in self.books.make_payments() {
             self.leave_out(&credit, reason);
@@ -314,7 +302,6 @@ impl Cut<'_> {
         self.report.left_out.extend(entry);
     }
 
-    /// Returns what this cut has decided in the shard of `base`.
     fn take_body(&mut self, base: &Base<'_>) -> Body {
         let (genesis, shard) = (self.inputs.genesis, base.export.header().shard);
         let mut body = self.bodies.remove(&shard).unwrap_or_default();
@@ -332,15 +319,14 @@ impl Cut<'_> {
     fn record_ids(&self, base: &Base<'_>, body: &Body, stopped: &mut Stopped) {
         let made = body.payments.iter().map(|signed| &signed.payment);
         stopped.record_ids(made.map(|made| (made.used_id(), made.payer.address(), made.id())));
-        // A discrepancy may be a lost payment, whose credit does not name its request id. That id is
-        // dated before the header that proves the credit, unless its payer's clock was ahead.
+        // A discrepancy may be a lost payment, whose credit does not name its request id. That id
+        // is dated before the header that proves the credit, unless its payer's clock was ahead.
         if base.end.doubt.is_some() && !self.report.discrepancies.is_empty() {
             let times = self.inputs.exports.iter().map(|(_, it)| it.header().dense.time_us);
             stopped.refuse_ids_until(times.max().unwrap_or(0).saturating_add(MAX_DRIFT_US));
         }
     }
 
-    /// Applies the operators' adjustments, and returns the final accounts.
     fn adjust(&mut self, choices: &Choices) -> Result<BTreeMap<Address, Account>, RestartError> {
         let hrp = self.inputs.genesis.hrp();
         for (address, amount) in choices.adjustments.iter().flatten() {
@@ -359,18 +345,20 @@ impl Cut<'_> {
     }
 }
 
-/// Returns a shard's recent payments that are at least certified, each with its strongest claim.
-fn claims<'a>(
+/// Returns a shard's recent payments that are at least certified, each with its strongest evidence.
+fn assured_payments<'a>(
     sources: &'a Sources<'_>,
     base: &Base<'_>,
-) -> BTreeMap<PaymentId, (&'a SignedPayment, Claim)> {
+) -> BTreeMap<PaymentId, (&'a SignedPayment, Assurance)> {
     let epoch = base.epoch();
     let certified = sources.certified(base).into_iter();
     let evidence = sources.evidence.iter().filter(|it| it.is_after(epoch, &sources.succession));
     let finals = evidence.flat_map(|it| &it.payments).chain(sources.decided_after(epoch));
-    // The stronger claims come last, and replace the others.
-    let all = certified.map(|it| (it, Claim::Certified)).chain(finals.map(|it| (it, Claim::Final)));
-    let mut claims = BTreeMap::new();
-    claims.extend(all.map(|it| (it.0.payment.id(), it)));
-    claims
+    // The stronger evidence comes last, and replaces the weaker.
+    let all = certified
+        .map(|it| (it, Assurance::Certified))
+        .chain(finals.map(|it| (it, Assurance::Final)));
+    let mut payments = BTreeMap::new();
+    payments.extend(all.map(|it| (it.0.payment.id(), it)));
+    payments
 }

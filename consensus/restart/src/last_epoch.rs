@@ -1,7 +1,7 @@
-//! Turns the last cut into one more epoch of each old shard's history, its *last epoch*.
+//! Turns the last cut into one more epoch of each old shard's history, its [`LastEpoch`].
 //!
 //! So whatever a restart does to a balance is listed and proven like any other change. What no
-//! payment, credit or fee explains becomes an *adjustment*: the operators' settlements, the money
+//! payment, credit or fee explains becomes an adjustment: the operators' settlements, the money
 //! that a split moves between registries, and refunds that are taken back.
 
 use crate::error::RestartError;
@@ -14,7 +14,7 @@ use smt_trie::History;
 use smt_types::credit::Credit;
 use smt_types::crypto::Field;
 use smt_types::genesis::StartState;
-use smt_types::header::LinkChanges;
+use smt_types::header::ChannelChanges;
 use smt_types::{Address, DenseTime, Epoch, Genesis, LogPoint, Seq, SnapshotHeader};
 use std::collections::BTreeMap;
 
@@ -64,7 +64,6 @@ impl Draft {
         }
     }
 
-    /// Returns the newest time in the shard's history so far, in microseconds since 1970.
     pub(crate) fn newest_us(&self, genesis: &Genesis) -> u64 {
         let (header, _) = &self.before;
         let entries = self.body.entries.iter().map(|entry| entry.header.dense.time_us);
@@ -113,7 +112,7 @@ impl Draft {
             supply,
             dense: DenseTime { time_us, ..header.dense },
             next: Field::ZERO,
-            links: LinkChanges::default().digest(),
+            links: ChannelChanges::default().digest(),
             ..header.clone()
         };
         let (before, history) = (self.before.clone(), self.history.clone());

@@ -6,11 +6,10 @@
 //!            `export`    `base`                       `last_cut`       `start`
 //! ```
 //!
-//! An *export* is the data that is extracted from one stopped replica's store. For each shard, the
-//! state in one export is chosen as the *base state*. The *last cut* then completes the payments,
-//! operations and credits that were still in progress, in all shards at once. It becomes the
-//! *last epoch* of each old shard's history (`last_epoch`), and its result is divided into the
-//! *start states* of the new network's shards.
+//! For each shard, the state in one [`Export`] is chosen as the base state. The [`LastCut`] then
+//! completes the payments, operations and credits that were still in progress, in all shards at
+//! once. It becomes the [`LastEpoch`] of each old shard's history, and its result is divided into
+//! the [`Start`] of the new network's shards.
 //!
 //! The result depends only on the content of the exports, so anyone can repeat the computation and
 //! compare the genesis hash. Money is never created or dropped silently: the [`Report`] lists what

@@ -1,10 +1,6 @@
 //! The report of a restart, `restart.json`, from which operators and users learn what was carried
-//! over from the old network and what is lost. What the restart itself has done is in the old
-//! shards' last epochs instead.
-//!
-//! A restart works from *exports*, the data extracted from the stopped replicas' stores. It chooses
-//! a *base state* for each shard. It then executes one *last cut* for all shards, which completes
-//! the payments and operations that were still in progress.
+//! over from the old network and what is lost. What the [last cut](crate::LastCut) itself has done
+//! is in the old shards' last epochs instead.
 //!
 //! Addresses have the old network's prefix. Amounts are decimal strings, as in JSON-RPC.
 
@@ -107,7 +103,6 @@ impl Report {
 }
 
 impl Transfer {
-    /// Describes a payment for the report. `hrp` is the old network's address prefix.
     pub(crate) fn of(payment: &Payment, hrp: Hrp) -> Transfer {
         Transfer {
             id: payment.id().0.to_hex(),

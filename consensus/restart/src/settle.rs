@@ -1,10 +1,10 @@
 //! Finds the money that the exports do not explain, and applies the operators' decision on who
-//! bears it. This is the last step of the last cut.
+//! bears it.
 //!
-//! A *discrepancy* is either a *surplus*, which is money that exists twice, or a *shortfall*, which
-//! is money in no account. An *adjustment* changes one key's balance. Together the adjustments
-//! restore the old supply. They take at most the surplus and give at most the shortfall, so a
-//! restart without discrepancies cannot move any money.
+//! A *discrepancy* is either a surplus, which is money that exists twice, or a shortfall, which is
+//! money in no account. An adjustment changes one key's balance. Together the adjustments restore
+//! the old supply. They take at most the surplus and give at most the shortfall, so a restart
+//! without discrepancies cannot move any money.
 
 use crate::books::Books;
 use crate::channels::Unexplained;
@@ -14,10 +14,8 @@ use smt_types::credit::Credit;
 use smt_types::{Address, Amount, Genesis, PaymentId, ShardAddress, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The maximum number of discrepancies that an error lists.
 const LISTED_MAX: usize = 20;
 
-/// All discrepancies of a last cut.
 pub(crate) struct Discrepancies<'a> {
     genesis: &'a Genesis,
     /// Each has the missing money, which is negative for a surplus, and a description.
@@ -78,7 +76,6 @@ impl<'a> Discrepancies<'a> {
         }
     }
 
-    /// Returns the old supply minus the sum of all balances.
     fn missing(&self) -> i128 {
         sum(self.list.iter().map(|(missing, _)| *missing))
     }
@@ -91,8 +88,6 @@ impl<'a> Discrepancies<'a> {
         self.list.iter().map(entry).collect()
     }
 
-    /// Checks that the adjustments settle exactly these discrepancies. `None` means that the
-    /// operators have not reviewed any yet.
     pub(crate) fn check(
         &self,
         adjustments: Option<&BTreeMap<Address, i64>>,
@@ -115,7 +110,6 @@ impl<'a> Discrepancies<'a> {
         if sum(amounts()) == self.missing() { Ok(()) } else { Err(self.unsettled()) }
     }
 
-    /// Returns the error that asks the operators for adjustments.
     fn unsettled(&self) -> RestartError {
         let line = |(missing, text): &(i128, String)| format!("\n  {missing}: {text}");
         let mut discrepancies: String = self.list.iter().take(LISTED_MAX).map(line).collect();

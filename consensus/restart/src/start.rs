@@ -1,8 +1,5 @@
 //! The final step of a restart: derives the new network's genesis, and the accounts and objects
 //! with which each of its shards starts.
-//!
-//! The input is a `LastCut`, the old network's state after everything in flight has been settled.
-//! If the new network has more shards, each old shard is split by address.
 
 use crate::error::RestartError;
 use crate::last_cut::LastCut;
@@ -57,15 +54,13 @@ impl LastCut {
         for (address, amount) in std::mem::take(&mut genesis.accounts).iter() {
             update_balance(&mut accounts, *address, |balance| balance.checked_add(*amount))?;
         }
-        // Group the messages and replies that objects have yet to run by their new shard.
         let mut waiting: BTreeMap<_, Vec<_>> = BTreeMap::new();
         self.waiting.iter().for_each(|credit| {
             waiting.entry(credit.payee.shard(level)).or_default().push(credit.clone())
         });
 
-        // Divide each old shard's objects among its new shards. An `Inheritance` is one new shard's
-        // part. The money that the old registry holds for that part's deposits and gas (`held`)
-        // moves to the new registry.
+        // The money that the old registry holds for a new shard's deposits and gas (`held`) moves
+        // to that shard's registry.
         let mut inheritances = Vec::new();
         for (parent, stopped) in &self.objects {
             for inheritance @ Inheritance { shard, held, .. } in
@@ -81,8 +76,6 @@ impl LastCut {
             }
         }
         let last_epochs = self.last_epochs(&mut accounts)?;
-        // `kept_at` drops the empty accounts of objects. The rest are in address order, like the
-        // shards, so each shard takes its accounts from the front.
         let kept = accounts
             .into_iter()
             .filter_map(|(address, account)| Some((address, account.kept_at(&address)?)));
@@ -124,7 +117,6 @@ impl LastCut {
         Ok((genesis, Start { states, last_epochs }))
     }
 
-    /// Completes the last epoch of each old shard, so that together they lead to `accounts`.
     fn last_epochs(
         &self,
         accounts: &mut BTreeMap<Address, Account>,
@@ -188,11 +180,10 @@ impl LastCut {
             new.pool.as_ref().is_some_and(|pool| Some(pool) != old.pool.as_ref());
         if old.pool.is_some() && (new.is_closed() || changes_pool_key) {
             return Err(refused(
-                "the notes in the shielded pool need an open network and the old key, so remove \
+                "the outputs in the shielded pool need an open network and the old key, so remove \
                  `closed` and `pool_key`",
             ));
         }
-        // `served` has every key that has ever held a seat in the old network.
         let served: BTreeSet<_> = self.served.iter().map(|keys| keys.ed25519).collect();
         if new
             .committees
@@ -209,8 +200,6 @@ impl LastCut {
     }
 }
 
-/// Replaces the balance at `address` with the result of `how`, and creates the account if
-/// necessary. Fails if `how` returns `None`, which signals an overflow or underflow.
 fn update_balance(
     accounts: &mut BTreeMap<Address, Account>,
     address: Address,
@@ -222,8 +211,6 @@ fn update_balance(
     Ok(())
 }
 
-/// Checks that the objects of a new shard fit its storage limit, and that their accounting is
-/// consistent.
 fn check_start(
     shard: ShardAddress,
     ledger: &ShardLedger,

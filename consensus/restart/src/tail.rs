@@ -1,10 +1,9 @@
 //! Recovers the payments and log entries that were in progress when a network stopped, so that its
 //! restart can complete them.
 //!
-//! A restart continues each shard from a *base state*, the state after one of its cuts. The shard
-//! can have certified payments and ordered entries after that cut. They are found by merging the
-//! shard's *exports*, the data extracted from its replicas' stores, which `Sources` holds. Exports
-//! are not trusted, so votes and entries are verified here.
+//! A shard can have certified payments and ordered entries after its [base
+//! state](crate::base::Base). They are found by merging the shard's [`Export`](crate::Export)s.
+//! Exports are not trusted, so votes and entries are verified here.
 
 use crate::base::{Base, Sources};
 use smt_types::log::{Entry, Item, LogHead};
@@ -85,7 +84,6 @@ impl Sources<'_> {
     /// before any entry that depends on a cut after the base state.
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {
         let committee = self.succession.at(Epoch(base.epoch().0.saturating_add(1)));
-        // `head` names the sequencer and the term after the base state's cut.
         let decided = base.export.state.decision.as_ref().map(|decision| decision.value.log);
         let head = decided.unwrap_or_else(|| LogHead::first(committee));
         let is_authorised = |signed: &SignedOperation| {
@@ -114,8 +112,6 @@ impl Sources<'_> {
         // larger committee needs a quorum of prepare votes for that entry or a later one.
         let mut fixed: BTreeSet<Digest> =
             entries.keys().copied().filter(|_| committee.liars() == 0).collect();
-        // An export's `fixed` is its newest quorum of prepare votes. Mark that quorum's entry and,
-        // following the hashes in `before`, all earlier entries.
         let proofs = self.exports.iter().filter_map(|(_, export)| export.fixed.as_ref());
         for proof in proofs
             .filter(|proof| proof.term == head.term && proof.is_signed(committee, self.checker))

@@ -5,7 +5,7 @@ use crate::lab::Lab;
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::codec::Bounded;
 use smt_types::credit::{Channel, Credit, CreditBundle, Parcel, Stretch};
-use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges};
 use smt_types::report::BatchBits;
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
 use smt_types::{
@@ -95,8 +95,11 @@ pub fn bundle(
     parcels: Vec<Parcel>,
 ) -> CreditBundle {
     let (sent, received) = (parcels.last().unwrap().after(), Channel::default());
-    let changes =
-        LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
+    let changes = ChannelChanges(Bounded::truncated(vec![ChannelChange {
+        peer: destination,
+        sent,
+        received,
+    }]));
     let mut header = lab.shape.network.genesis_headers[0].clone();
     (header.epoch, header.links, header.dense.time_us) = (epoch, changes.digest(), lab.now);
     let sign = |seat: usize| header.sign(ReplicaIndex(seat as u8), &StandIn::new(seat as u64));

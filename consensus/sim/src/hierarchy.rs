@@ -17,7 +17,7 @@ use smt_consensus::verify::Gate;
 use smt_hierarchy::{Effect, Hierarchy, Input, Message, Params, SignedSummary, Summary, Verified};
 use smt_types::committee::quorum;
 use smt_types::crypto::Field;
-use smt_types::header::LinkChanges;
+use smt_types::header::ChannelChanges;
 use smt_types::message::NodeId;
 use smt_types::{Canonical, Digest, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -235,8 +235,8 @@ impl World {
                 header.epoch.0 = u64::MAX - (ROUNDS - round) * FLOOD - left;
                 header.dense.time_us =
                     [at + 4 * EPOCH_US, u64::MAX, at + EPOCH_US][(round % 3) as usize];
-                let message =
-                    self.check(Message::Header(Box::new(certify(header, LinkChanges::default()))));
+                let message = self
+                    .check(Message::Header(Box::new(certify(header, ChannelChanges::default()))));
                 for to in self.inside(first.shard.parent().unwrap_or(first.shard)) {
                     self.push(at, Event::Message { to, from, message: message.clone() });
                 }

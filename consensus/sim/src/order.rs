@@ -19,7 +19,7 @@
 
 use crate::shape::shape;
 use smt_consensus::order::failover::next_cut;
-use smt_consensus::order::log::{Link, Log, LogReport};
+use smt_consensus::order::log::{Log, LogReport, Placement};
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::table::Table;
 use smt_types::cut::Phase;
@@ -134,10 +134,10 @@ fn first(point: LogPoint, position: u64) -> LogPoint {
     LogPoint { position: length as u64, entry }
 }
 
-fn link(point: LogPoint) -> Link {
+fn placement(point: LogPoint) -> Placement {
     let code = point.entry.0[point.position as usize - 1] - 1;
     let (term, sequencer) = (Epoch(u64::from(code / 16)), ReplicaIndex(code / 4 % 4));
-    Link { term, sequencer, point, before: first(point, point.position - 1).entry }
+    Placement { term, sequencer, point, before: first(point, point.position - 1).entry }
 }
 
 fn covers(long: LogPoint, short: LogPoint) -> bool {
@@ -160,7 +160,8 @@ impl State {
         {
             return Err("two entries at one position");
         }
-        if log.position > cut.end.position && link(first(log, cut.end.position + 1)).term < cut.term
+        if log.position > cut.end.position
+            && placement(first(log, cut.end.position + 1)).term < cut.term
         {
             return Err("a final entry is lost with its sequencer");
         }
@@ -174,8 +175,9 @@ impl State {
         self.cuts.retain(|epoch, _| *epoch > oldest || *epoch == newest);
         let term = self.logs.iter().map(|log| log.cut().term).min();
         let end = self.logs.iter().map(|log| log.cut().end.position).min();
-        self.votes
-            .retain(|(_, point), _| Some(link(*point).term) >= term && Some(point.position) > end);
+        self.votes.retain(|(_, point), _| {
+            Some(placement(*point).term) >= term && Some(point.position) > end
+        });
     }
 }
 
@@ -215,7 +217,7 @@ impl Net<'_> {
         let voted = s
             .votes
             .keys()
-            .filter(|(_, point)| link(*point).term == cut.term && covers(*point, cut.end));
+            .filter(|(_, point)| placement(*point).term == cut.term && covers(*point, cut.end));
         let ends: Vec<LogPoint> =
             std::iter::once(cut.end).chain(voted.map(|(_, point)| *point)).collect();
         let has = |j: &usize, point| {
@@ -260,7 +262,7 @@ impl Net<'_> {
             let votes = s.votes.iter().filter(|((phase, point), bits)| {
                 let is_new =
                     *phase == Phase::Prepare && point.position > fixed && self.is_quorum(**bits);
-                is_new || link(*point).term != log.cut().term
+                is_new || placement(*point).term != log.cut().term
             });
             steps.extend(votes.map(|((phase, point), _)| (i, Act::Votes(*phase, *point))));
             if !self.is_open {
@@ -330,13 +332,13 @@ impl Net<'_> {
             Act::Sign => {
                 let Some(end) = s.logs[i].next_entry() else { return Ok(()) };
                 let point = after(end, s.logs[i].cut(), if self.is_open { 0 } else { NEW });
-                s.log(i).take(link(point));
+                s.log(i).take(placement(point));
             }
             Act::Entry(point) => {
-                s.log(i).take(link(point));
+                s.log(i).take(placement(point));
                 // Of three, the sequencer's vote comes with it.
                 if self.bounds.liar.is_none() {
-                    s.log(i).count(&vote(Phase::Commit, point, link(point).sequencer));
+                    s.log(i).count(&vote(Phase::Commit, point, placement(point).sequencer));
                 }
             }
             Act::Votes(phase, point) => self.votes(s, i, phase, point),
@@ -385,7 +387,8 @@ impl Net<'_> {
     fn votes(&self, s: &mut State, i: usize, phase: Phase, point: LogPoint) {
         let bits = s.votes.get(&(phase, point)).copied().unwrap_or(0);
         if self.is_quorum(bits) {
-            let (committee, term, votes) = (Digest::ZERO, link(point).term, Bounded::default());
+            let (committee, term, votes) =
+                (Digest::ZERO, placement(point).term, Bounded::default());
             s.log(i).prove(LogCertificate { committee, term, point, phase, votes });
         } else {
             self.voters(bits).for_each(|voter| drop(s.log(i).count(&vote(phase, point, voter))));
@@ -398,7 +401,7 @@ impl Net<'_> {
             if s.reports[i].iter().any(|report| report.doubt) {
                 return Err("a vote between a suspecting report and its cut");
             }
-            let slot = |other: LogPoint| (link(other).term, other.position);
+            let slot = |other: LogPoint| (placement(other).term, other.position);
             let mut own =
                 s.votes.iter().filter(|(_, bits)| **bits >> i & 1 == 1).map(|(key, _)| *key);
             if own.any(|(p, other)| p == phase && slot(other) == slot(point)) {
@@ -439,7 +442,7 @@ impl Net<'_> {
             .chain(decided)
         {
             for position in cut.end.position + 1..=end.position {
-                log.take(link(first(end, position)));
+                log.take(placement(first(end, position)));
             }
         }
         own.into_iter().for_each(|(phase, point)| {
@@ -514,7 +517,7 @@ fn is_new(end: LogPoint) -> bool {
 fn vote(phase: Phase, point: LogPoint, replica: ReplicaIndex) -> LogVote {
     LogVote {
         committee: Digest::ZERO,
-        term: link(point).term,
+        term: placement(point).term,
         point,
         phase,
         replica,

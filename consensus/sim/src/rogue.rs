@@ -9,7 +9,7 @@ use crate::watch::routes::PlainRoutes;
 use smt_ledger::objects::{built_in, registry_of};
 use smt_types::clock::MAX_TIME_US;
 use smt_types::credit::{Channel, Content, Credit, CreditBundle, Parcel, Stretch};
-use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges};
 use smt_types::payment::call_memo;
 use smt_types::{
     Address, Amount, Bounded, DenseTime, Domain, Epoch, Lamport, PaymentId, ReplicaIndex, Seq,
@@ -245,8 +245,11 @@ impl Rogue {
         let sent = parcels.last().unwrap().after();
         let received =
             Channel { count: self.usual_or(0, &[1, u64::MAX], random), ..Channel::default() };
-        let changes =
-            LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
+        let changes = ChannelChanges(Bounded::truncated(vec![ChannelChange {
+            peer: destination,
+            sent,
+            received,
+        }]));
         self.epoch += u64::from(self.epoch == 0 || !random.chance(self.repeats));
         let mut header = shape.network.genesis_headers.last().unwrap().clone();
         header.epoch = Epoch(self.usual_or(self.epoch, &[1 << 40, u64::MAX - self.epoch], random));

@@ -6,7 +6,7 @@
 use crate::keys::StandInChecker;
 use crate::store::Store;
 use crate::watch::Broken;
-use smt_consensus::{Column, Network, Replica, Write, adopt, links, stored};
+use smt_consensus::{Column, Network, Replica, Write, adopt, channels, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Outbox};
 use smt_types::Epoch;
@@ -39,26 +39,27 @@ impl Fetched {
         replica.ledger_mut().hold();
         let (certified, decision) =
             stored::header(store, shard, epoch).zip(stored::decision(store, epoch)).unwrap();
-        let head = replica.ledger().held().unwrap().head(certified, decision);
-        head.verify(&succession, checker).map_err(refused)?;
-        let mut assembly = Assembly::new(head);
+        let manifest = replica.ledger().held().unwrap().manifest(certified, decision);
+        manifest.verify(&succession, checker).map_err(refused)?;
+        let mut assembly = Assembly::new(manifest);
         while let Some((tree, path)) = assembly.coverage().first_missing() {
             assembly.take(&replica.ledger().held_chunk(tree, &path).unwrap()).map_err(refused)?;
         }
         replica.ledger_mut().release();
-        let (head, ledger) =
+        let (manifest, ledger) =
             assembly.finish(network.limits, network.fee_account(shard)).map_err(refused)?;
 
-        let mut writes = adopt::cut(me.replica, before, &head.opening.certified, &head.decision);
-        for link in head.opening.links.0.iter().filter(|link| link.sent.count > 0) {
+        let mut writes =
+            adopt::cut(me.replica, before, &manifest.opening.certified, &manifest.decision);
+        for link in manifest.opening.channels.0.iter().filter(|link| link.sent.count > 0) {
             let (destination, consumed) = (link.peer, replica.consumed_by(link.peer));
-            let shown_by = links::own_header_for(store, shard, destination);
+            let shown_by = channels::own_header_for(store, shard, destination);
             let outbox = Outbox { destination, consumed, shown_by };
-            let outbox = match outbox.verify(&head, &succession, checker) {
+            let outbox = match outbox.verify(&manifest, &succession, checker) {
                 Ok(_) => outbox,
                 Err(_) => Outbox { shown_by: None, ..outbox },
             };
-            let mut backlog = outbox.verify(&head, &succession, checker).map_err(refused)?;
+            let mut backlog = outbox.verify(&manifest, &succession, checker).map_err(refused)?;
             while let missing = backlog.missing()
                 && !missing.is_empty()
                 && let Some(stretch) =

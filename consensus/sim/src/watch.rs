@@ -80,7 +80,7 @@ pub enum Fact {
     Cut(Box<Decision>),
     /// Its header.
     Header(Box<StoredHeader>),
-    /// An operation has run: key and value of its outcome, or of its notes.
+    /// An operation has run: key and value of its outcome, or of its outputs.
     Ran(Vec<u8>, Vec<u8>),
 }
 

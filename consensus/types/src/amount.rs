@@ -1,11 +1,10 @@
-//! `Amount`, the type of all balances, payments and fees. It counts *base units*, the smallest
-//! units of a network's money.
+//! `Amount`, the type of all balances, payments and fees.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
-/// An amount of money in base units. The type has no `+` or `-`, so that callers must handle an
-/// overflow where it happens.
+/// An amount of money in *base units*, the smallest units of a network's money. The type has no `+`
+/// or `-`, so that callers must handle an overflow where it happens.
 #[derive(
     Clone,
     Copy,

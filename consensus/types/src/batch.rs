@@ -1,8 +1,8 @@
 //! Batches of payments, and the Merkle tree over a batch.
 //!
-//! A *gateway* is the replica that receives payments from clients. It groups them under one signed
-//! header, so that each replica needs only one signature to vote on all of them. The header has the
-//! root of a Merkle tree over the payments, so a short path proves that a payment is in the batch.
+//! A gateway groups its clients' payments under one signed header, so that each replica needs only
+//! one signature to vote on all of them. The header has the root of a Merkle tree over the
+//! payments, so a short path proves that a payment is in the batch.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -87,7 +87,7 @@ pub fn root(leaves: &[Digest]) -> Digest {
     level.first().copied().unwrap_or(Digest::ZERO)
 }
 
-/// Returns the parent of two neighbouring nodes. An unpaired node is its own parent.
+/// An unpaired node is its own parent.
 fn parent(pair: &[Digest]) -> Digest {
     match pair {
         [left, right] => node(left, right),
@@ -96,7 +96,6 @@ fn parent(pair: &[Digest]) -> Digest {
     }
 }
 
-/// Hashes two children into an inner node of the tree.
 fn node(left: &Digest, right: &Digest) -> Digest {
     let mut hasher = hash::hasher(Domain::BatchNode);
     hasher.update(&left.0);
@@ -124,8 +123,8 @@ impl BatchTree {
         BatchTree::complete(leaves.into_iter().map(Some).collect(), |_, _| None)
     }
 
-    /// Builds the tree above the known `leaves`. Where a known node lacks its sibling, `sibling`
-    /// gets that sibling's height and position, and must supply it.
+    /// Builds the tree above the known `leaves`. `sibling` must supply each missing sibling, given
+    /// its height and position.
     fn complete(
         leaves: Vec<Option<Digest>>,
         mut sibling: impl FnMut(usize, usize) -> Option<Digest>,

@@ -1,5 +1,4 @@
-//! [`Bitmap`] selects payments of a batch, with one bit per payment. Votes, applied records and
-//! reports use it to state which payments they cover.
+//! [`Bitmap`] selects payments of a batch, with one bit per payment.
 
 use crate::codec::invalid;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -87,8 +86,8 @@ impl Bitmap {
     ///
     /// The counting is bit-sliced, so it takes one pass over the bytes of each map, however many
     /// bits are set. The eight positions of a byte each have a five-bit counter. These counters are
-    /// stored in five bytes called *planes*: plane k holds bit k of all eight counters. Five bits
-    /// can count 31 maps, which is more than a committee has members. Further maps are ignored.
+    /// stored in five bytes, the planes: plane k holds bit k of all eight counters. Five bits can
+    /// count 31 maps, which is more than a committee has members. Further maps are ignored.
     #[must_use]
     pub fn at_least<'a>(
         count: u16,
@@ -124,7 +123,6 @@ impl Bitmap {
             1..=31 => planes.iter().map(enough).collect(),
             _ => vec![0; planes.len()],
         };
-        // Clear the spare bits of the last byte.
         if let Some(last) = bytes.last_mut().filter(|_| !count.is_multiple_of(8)) {
             *last &= (1u8 << (count % 8)).wrapping_sub(1);
         }

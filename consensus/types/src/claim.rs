@@ -1,15 +1,13 @@
 //! Claims: the statements that recursive proofs make about a triangle of shards.
 //!
-//! A *triangle* is three shards, or three smaller triangles. The circuit `Step` proves a small
-//! triangle from its shards' headers, and `Join` combines the proofs of three sibling triangles.
-//! *Flows* are the totals of money that a triangle has sent to and received from the rest of the
-//! network.
+//! The circuit `Step` proves a small triangle from its shards' headers, and `Join` combines the
+//! proofs of three sibling triangles.
 //!
-//! A claim has two Merkle roots: `origin` over the triangle's headers at genesis, and `root` over
-//! its current headers. It states two things:
+//! A [`Claim`] has two Merkle roots: `origin` over the triangle's headers at genesis, and `root`
+//! over its current headers. It states two things:
 //!
 //! - Each current header is signed by a committee that descends from its shard's genesis committee.
-//! - The claim's sums, such as its money and flows, are those of the current headers.
+//! - The claim's sums, such as its money and [`Flows`], are those of the current headers.
 //!
 //! A claim always starts from genesis, rather than from an earlier claim. So provers need not share
 //! any state, and a proof stays valid for as long as its triangle's headers do not change.
@@ -23,9 +21,6 @@
 //!
 //! A claim needs no fields for the triangle's address, height or network, because the headers under
 //! `origin` determine them.
-//!
-//! This module computes claims outside the circuits: [`Claim::of_headers`] mirrors `Step`, and
-//! [`Claim::join`] mirrors `Join`.
 
 mod tiling;
 
@@ -42,11 +37,10 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// Bytes of a Groth16 proof: three compressed points.
 pub const PROOF_BYTES: usize = 128;
 
-/// The domain separator of a claim's hash: the text "smt claim" as a number.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0\0smt claim");
 
-/// The state of a triangle, as a proof attests it. The encoding is the fields in this order, 489
-/// bytes in all.
+/// A *claim*: the state of a triangle, as a proof attests it. The encoding is the fields in this
+/// order, 489 bytes in all.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Claim {
     /// The Merkle root over the triangle's headers at genesis. It leaves out the dummy leaves with
@@ -122,7 +116,6 @@ impl Claim {
         {
             return Err(ClaimError::Shards);
         }
-        // Join the sums three at a time, level by level, until those of the whole triangle remain.
         let mut row: Vec<Sums> = headers.iter().map(Sums::of_header).collect();
         while row.len() > 1 {
             row = row
@@ -144,7 +137,6 @@ impl Claim {
         if !children.iter().all(|child| child.balanced) {
             return Err(ClaimError::Unbalanced);
         }
-        // `node_above` hashes three Merkle nodes into their parent.
         let origin = node_above(&children.map(|child| child.origin));
         let root = node_above(&children.map(|child| child.root));
         Ok(Sums::join(&children.map(Sums::of_claim), true)?.into_claim(origin, root, true))
@@ -196,8 +188,7 @@ impl Claim {
     }
 }
 
-/// The numeric fields of a `Claim`, for a triangle of any size down to a single shard. `flows` has
-/// room for all nine levels that a network can have.
+/// The numeric fields of a `Claim`, for a triangle of any size down to a single shard.
 struct Sums {
     money: u128,
     oldest_us: u64,
@@ -206,7 +197,6 @@ struct Sums {
 }
 
 impl Sums {
-    /// Returns the sums of a single shard, as its header states them.
     fn of_header(header: &SnapshotHeader) -> Sums {
         Sums {
             money: header.supply.0.into(),
@@ -216,7 +206,6 @@ impl Sums {
         }
     }
 
-    /// Extracts the sums from a claim, so that they can be joined with those of its siblings.
     fn of_claim(claim: &Claim) -> Sums {
         Sums {
             money: claim.money,
@@ -267,7 +256,6 @@ fn add(sum: &mut u128, value: u128) -> Result<(), ClaimError> {
     Ok(())
 }
 
-/// Truncates `flows` to `LEVELS` levels, or pads it with zeros.
 fn resized<const LEVELS: usize>(flows: &[[Flow; 2]]) -> Flows<LEVELS> {
     std::array::from_fn(|level| flows.get(level).copied().unwrap_or_default())
 }

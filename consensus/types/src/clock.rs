@@ -1,14 +1,6 @@
-//! The protocol's three logical clocks.
-//!
-//! - *Lamport time* orders causally related events.
-//! - The *dense timestamp* is a hybrid logical clock, whose values are unique in the network.
-//! - The *Sierpinski vector clock* counts the money that a shard has exchanged with the rest of the
-//!   network. Shards form a ternary tree, whose subtrees are called *triangles*, and the clock has
-//!   one entry per sibling triangle at each level, instead of one per shard.
+//! The protocol's three logical clocks: [`Lamport`], [`DenseTime`] and [`SierpinskiClock`].
 //!
 //! None of these clocks reads the wall clock: the caller passes microseconds since the Unix epoch.
-//! `MAX_DRIFT_US` and `MAX_TIME_US` keep a faulty replica from pushing other replicas' clocks to
-//! their maximum.
 
 use crate::ShardAddress;
 use crate::codec::invalid;
@@ -70,8 +62,8 @@ impl Lamport {
     }
 }
 
-/// A dense timestamp, which the specification calls D. It is unique in the network, totally ordered
-/// (field by field), and consistent with causality.
+/// A *dense timestamp*, which the specification calls D. It comes from a [`HybridClock`], and is
+/// unique in the network, totally ordered (field by field), and consistent with causality.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize)]
 pub struct DenseTime {
     /// Hybrid time, microseconds since the Unix epoch; at most [`MAX_TIME_US`].
@@ -114,7 +106,6 @@ impl BorshDeserialize for DenseTime {
 pub struct HybridClock {
     shard: u32,
     replica: u8,
-    /// The highest timestamp that the clock has produced or resumed from.
     floor: DenseTime,
 }
 
@@ -175,7 +166,8 @@ impl LevelEntry {
     }
 }
 
-/// Money that a triangle has exchanged with a sibling triangle since genesis, in base units.
+/// A *flow*: the money that a triangle has exchanged with a sibling triangle since genesis, in base
+/// units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Flow {
     /// The total sent to the sibling.
@@ -189,11 +181,12 @@ pub struct Flow {
 /// zero.
 pub type Flows<const LEVELS: usize> = [[Flow; 2]; LEVELS];
 
-/// A shard's vector clock, which the specification calls V.
+/// A shard's vector clock, which the specification calls V. It counts the money that the shard has
+/// exchanged with the rest of the network.
 ///
 /// Each level of the tree has one triangle that contains the shard, and that triangle has two
 /// siblings. The clock has an entry for each of these siblings, in address order. So in a network
-/// of h levels it has 2·h entries. Level 1 is the top level, which holds the root's children.
+/// of h levels it has 2·h entries. Level 1 is the top level.
 ///
 /// An exchange with another shard is counted in the entry of the sibling that contains that shard.
 /// The entry's level is the one at which the two addresses first differ.
@@ -298,9 +291,8 @@ impl SierpinskiClock {
         std::array::from_fn(|_| levels.next().unwrap_or_default().map(flow))
     }
 
-    /// Returns whether no component of this clock is above the same component of `other`. This is
-    /// the partial order of vector clocks. Clocks with different numbers of levels are not
-    /// comparable.
+    /// Returns whether no component of this clock is above the same component of `other`. Clocks
+    /// with different numbers of levels are not comparable.
     #[must_use]
     pub fn le(&self, other: &SierpinskiClock) -> bool {
         self.levels.len() == other.levels.len()

@@ -1,5 +1,5 @@
 //! A shard's committee: the public keys of the replicas that may sign for the shard, and the number
-//! of signatures that form a quorum. Replicas and clients verify signed records against it.
+//! of signatures that form a quorum.
 //!
 //! | replicas | mode | quorum | survives |
 //! | --- | --- | --- | --- |

@@ -1,12 +1,4 @@
-//! Credits: money and messages on their way to another shard, or to or from a shared object. The
-//! ledger creates credits, and the protocol carries them between shards.
-//!
-//! A *memo* is the data that a payer attaches to a payment. It can be empty, and it can encode a
-//! method call. A credit that is addressed to an object, and is not itself a reply, is a *message*.
-//! Each message gets exactly one *reply*, which carries either the answer, or a refusal and the
-//! message's money.
-//!
-//! *Postage* is the gas that a sender pays in advance for running a message.
+//! Credits: money and messages on their way to another shard, or to or from a shared object.
 
 mod bundle;
 mod parcel;
@@ -23,14 +15,14 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// The maximum size of an encoded credit, in bytes.
 pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 8 + 4 + MAX_CALL_BYTES;
 
-/// The maximum length of the text that describes a failed call, in bytes. The failure's *kind*,
-/// which is its machine-readable name, is limited to a quarter of this length.
+/// The maximum length of the text that describes a failed call, in bytes. The failure's kind, which
+/// is its machine-readable name, is limited to a quarter of this length.
 pub const MAX_FAILURE_BYTES: usize = 512;
 
 /// What a credit carries besides money.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub enum Content {
-    /// The memo of a payment, which may be a call. Tag 0.
+    /// The [`Memo`] of a payment, which may be a call. Tag 0.
     Memo(Memo),
     /// The reply to a message that has taken effect, with the method's return value. Only the
     /// registry, a shard's built-in object, sends money with an answer. Tag 1.
@@ -39,7 +31,7 @@ pub enum Content {
     /// people, both in UTF-8, and returns the message's whole amount. Tag 2.
     Refusal(Bounded<u8, { MAX_FAILURE_BYTES / 4 }>, Bounded<u8, MAX_FAILURE_BYTES>),
     /// A call without money. The number is the gas that the sender has declared for the call, and
-    /// has paid as postage. Such a credit never appears in a shard's history. Tag 3.
+    /// has paid as [postage](crate::gas). Such a credit never appears in a shard's history. Tag 3.
     Declared(u64, Memo),
     /// A change of one balance by a restart of the network. It appears only in a shard's last
     /// epoch, and its payer and its payee are both that account. Tag 4.
@@ -65,6 +57,9 @@ impl Default for Content {
 }
 
 /// Money, a message or a reply in transit.
+///
+/// A credit that is addressed to an object, and is not itself a reply, is a *message*. Each message
+/// gets exactly one *reply*, which carries either the answer, or a refusal and the message's money.
 ///
 /// A credit's bytes stay the same along its route, and each channel between two shards numbers the
 /// credits that pass through it from 0. A cut issues its credits in this order: signed payments by
@@ -220,7 +215,6 @@ impl Credit {
     pub fn gas(&self) -> u64 {
         match self.content {
             Content::Declared(gas, _) => gas,
-            // A payment's fee buys a fixed amount of gas. Any other message gets the default.
             _ if self.has_money() => FEE_GAS,
             _ => MESSAGE_GAS,
         }
@@ -240,7 +234,7 @@ impl Credit {
                     && self.call().is_some()
                     && DECLARED_GAS.contains(&self.gas())
             }
-            // A reply, which only an object sends.
+            // Only an object sends a reply.
             None => self.is_reply() && self.payer.is_object() && self.travels(),
         }
     }

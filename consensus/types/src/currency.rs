@@ -7,14 +7,12 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::str::FromStr;
 use std::{fmt, io};
 
-/// The maximum length of a name, in characters.
 const NAME_MAX: usize = 12;
 
 /// The maximum number of decimals. With 19 decimals, two whole coins would already overflow a
 /// 64-bit amount.
 const DECIMALS_MAX: u8 = 18;
 
-/// The error message for an invalid currency.
 const RULE: &str =
     "a currency is NAME:DECIMALS, such as GOLD:6, with 1 to 12 ASCII letters and 0 to 18 decimals";
 
@@ -28,8 +26,8 @@ pub struct Currency {
 }
 
 impl Currency {
-    /// Validates a name and its decimals. A name may have only letters, so that it cannot be
-    /// mistaken for part of the amount that is printed before it.
+    /// A name may have only letters, so that it cannot be mistaken for part of the amount that is
+    /// printed before it.
     fn new(letters: &[u8], decimals: u8) -> Option<Currency> {
         let mut name = [0; NAME_MAX];
         name.get_mut(..letters.len())?.copy_from_slice(letters);

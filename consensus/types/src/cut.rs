@@ -1,9 +1,9 @@
 //! The records with which a shard agrees on an epoch cut: the cut value, proposals, votes and view
 //! changes.
 //!
-//! Agreement proceeds in *views*, each with its own proposer and two phases of voting, prepare and
-//! commit. A proposer forms the value from the union of the replicas' *reports*, which list what
-//! each has applied. Below, q is the committee's quorum.
+//! Agreement proceeds in [`View`]s, each with its own proposer and two phases of voting, prepare
+//! and commit. A proposer forms the value from the union of the replicas' [`Report`]s. Below, q is
+//! the committee's quorum.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
@@ -33,7 +33,7 @@ pub struct CutValue {
     /// The payments of the cut, as one bitmap for each batch, in ascending order of
     /// [`BatchBits::key`].
     pub bits: Bounded<BatchBits, MAX_CUT_BATCHES>,
-    /// The slots (payer and seq) that the cut skips without applying a payment, in ascending order.
+    /// The *void* slots, which the cut skips without applying a payment, in ascending order.
     pub voids: Bounded<Slot, MAX_CONTESTED>,
     /// For each shard that sends credits to this shard, the total number consumed after this cut,
     /// in ascending order of sender. A sender is listed only if the cut consumes new credits from

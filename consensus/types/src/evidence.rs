@@ -1,9 +1,8 @@
 //! Evidence: signed records which prove that a replica has misbehaved, because no honest replica
 //! would have signed them.
 //!
-//! Most evidence is an *equivocation*: two conflicting records that one replica has signed for the
-//! same position, such as two votes for one batch. Replicas send evidence to each other, and
-//! anybody who knows the committee can verify it with `Evidence::convicts`.
+//! Most evidence is an equivocation: two conflicting records that one replica has signed for the
+//! same position, such as two votes for one batch.
 
 use crate::batch::{BatchHeader, BatchPath};
 use crate::committee::Committee;
@@ -59,7 +58,7 @@ pub enum Evidence {
     Batches(Box<[SignedBatchHeader; 2]>),
     /// Two different votes of one replica for the same (gateway, batch number).
     Votes(Box<[Vote; 2]>),
-    /// Two votes of one replica that accept different payments for the same slot (payer and seq).
+    /// Two votes of one replica that accept different payments for the same [slot](crate::Slot).
     Acceptances(Box<[Acceptance; 2]>),
     /// Two different snapshot headers that one replica has signed for the same shard and epoch.
     Headers(Box<[SignedHeader; 2]>),
@@ -129,8 +128,8 @@ impl Evidence {
         }
     }
 
-    /// Returns whether the first record of this evidence names `committee`. This tells a caller
-    /// which committee to verify the evidence against. It does not verify anything.
+    /// Returns whether the first record of this evidence names `committee`. It does not verify
+    /// anything.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         let named_committee = match self {
@@ -275,8 +274,8 @@ fn first<T>([first, _]: &[T; 2]) -> &T {
 
 impl Omission {
     /// Returns the replica that has signed both the applied record and the report, if the record
-    /// obliged it to report the payment and the report omits the payment. Otherwise returns `None`.
-    /// This does not check whether an earlier cut had settled the payment.
+    /// obliged it to report the payment and the report omits the payment. This does not check
+    /// whether an earlier cut had settled the payment.
     fn convicts(
         &self,
         committee: &Committee,

@@ -7,10 +7,7 @@
 //! - [`BYTE_GAS`] for each byte that it takes from the shard's budget;
 //! - the *postage* of the messages that it sends, which pays in advance for running them.
 //!
-//! Either the caller pays, or the object *sponsors* the call. A sponsoring object limits how much
-//! gas per second it spends, and such a limit is a *rate*. A *member* is a caller that the object's
-//! program has named, and has a rate of its own. All other callers are *guests*, and share one
-//! rate.
+//! Either the caller pays, or the object *sponsors* the call, within its [`Rates`].
 
 use crate::{Amount, Prices};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -74,13 +71,14 @@ pub enum Role {
     /// The caller pays with its own gas, or owns the object that pays. No rate limits this role.
     /// The owner of a sealed object, whose program can never change, does not get this role.
     Owner,
-    /// An address that the object's program has named. It has a rate of its own.
+    /// A *member*: an address that the object's program has named. It has a rate of its own.
     Member,
-    /// Anybody else. All guests share one rate.
+    /// A *guest*: anybody else. All guests share one rate.
     Guest,
 }
 
-/// How much gas per second an object spends on sponsoring calls. A rate of 0 sponsors nothing.
+/// The *rates* of an object: how much gas per second it spends on sponsoring calls. A rate of 0
+/// sponsors nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Rates {
     /// The rate for each member.

@@ -1,12 +1,5 @@
 //! The genesis file, which defines a network: its shards, committees, first balances, rules and
 //! limits.
-//!
-//! Every node starts from this file, and clients use it as their root of trust. This module has the
-//! file's encoding, the checks of its consistency, and the *genesis hash*, which identifies the
-//! network.
-//!
-//! A stopped network can be restarted under a new genesis that takes over its state. The old
-//! network is then the new network's *predecessor*.
 
 mod predecessor;
 
@@ -145,7 +138,8 @@ impl BorshSerialize for Access {
 /// The content of a genesis file. The file is the canonical encoding of this struct.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Genesis {
-    /// The network's number. In the file, it follows the mark `gens` and the format's version.
+    /// The network's number. In the file, it follows the magic bytes `gens` and the format's
+    /// version.
     #[borsh(serialize_with = "write_label_and_network")]
     pub network: NetworkId,
     /// What the network is for.
@@ -184,22 +178,18 @@ pub struct Genesis {
     pub predecessor: Option<Box<Predecessor>>,
 }
 
-/// Writes the beginning of a genesis file.
 fn write_label_and_network<W: io::Write>(network: &NetworkId, writer: &mut W) -> io::Result<()> {
     (LABEL, network).serialize(writer)
 }
 
-/// Writes the tag byte 2 and the currency, or nothing if there is no currency.
 fn write_currency<W: io::Write>(currency: &Option<Currency>, writer: &mut W) -> io::Result<()> {
     currency.map_or(Ok(()), |currency| (2u8, currency).serialize(writer))
 }
 
-/// Writes the tag byte 3 and the pool's parameters, or nothing if there are none.
 fn write_pool<W: io::Write>(pool: &Option<Box<NamedPool>>, writer: &mut W) -> io::Result<()> {
     pool.as_ref().map_or(Ok(()), |pool| (3u8, pool).serialize(writer))
 }
 
-/// Writes the tag byte 4 and the predecessor, or nothing if there is no predecessor.
 fn write_predecessor<W: io::Write>(
     predecessor: &Option<Box<Predecessor>>,
     writer: &mut W,
@@ -207,8 +197,7 @@ fn write_predecessor<W: io::Write>(
     predecessor.as_ref().map_or(Ok(()), |predecessor| (4u8, predecessor).serialize(writer))
 }
 
-/// Reads the tag byte that announces the next optional part of a genesis file. Returns `None` at
-/// the end of the file.
+/// Returns `None` at the end of the file.
 fn next_tag(reader: &mut impl io::Read) -> io::Result<Option<u8>> {
     let mut tag = [0];
     reader.read(&mut tag).map(|count| tag.first().copied().filter(|_| count == 1))
@@ -373,7 +362,6 @@ impl Genesis {
             (0..u64::MAX).map(|n| Address(hash::hash_of(Domain::DevelopmentSeed, &("fees", n)).0));
         let ownerless =
             addresses.filter(|address| !address.is_object()).map(|address| (address, address));
-        // `first_of_each` draws addresses until it has one in every shard.
         let accounts = limits.prices.map(|_| ShardAddress::first_of_each(self.level, ownerless));
         Genesis { limits, fee_accounts: Bounded::truncated(accounts.unwrap_or_default()), ..self }
     }
@@ -468,7 +456,6 @@ impl Genesis {
         if !(20..=3_600_000).contains(&self.epoch_ms) {
             return Err(GenesisError::Epoch(self.epoch_ms));
         }
-        // `Rules::OBJECTS` are the first rules.
         if !(Rules::OBJECTS..=Rules::NEWEST).contains(&self.rules) {
             return Err(GenesisError::Rules(self.rules));
         }
@@ -555,7 +542,7 @@ impl Genesis {
         })
     }
 
-    /// Returns the BLAKE3 digest of the file's bytes after the mark and the version.
+    /// Returns the BLAKE3 digest of the file's bytes after the magic bytes and the version.
     #[must_use]
     pub fn file_digest(&self) -> Digest {
         let file = self.to_bytes();
@@ -563,9 +550,9 @@ impl Genesis {
         hash::hash(Domain::GenesisFile, content)
     }
 
-    /// Computes the genesis hash. `root` is the Merkle root over the headers of epoch 0, `supply`
-    /// is the money supply, and `vk_hash` is the hash of the verifying keys, or 0 if there are
-    /// none.
+    /// Computes the *genesis hash*, which identifies the network. `root` is the Merkle root over
+    /// the headers of epoch 0, `supply` is the money supply, and `vk_hash` is the hash of the
+    /// verifying keys, or 0 if there are none.
     ///
     /// The genesis hash also covers the file's digest. So a client that knows the genesis hash can
     /// fetch both the file and the three arguments from an untrusted source. If any of them is
@@ -592,8 +579,8 @@ impl Genesis {
     }
 }
 
-/// Returns whether `address` may be the fee account of `shard`. It must lie in that shard. It must
-/// not be an object, because the object's program would never be told of the fees that it receives.
+/// A fee account must not be an object, because the object's program would never be told of the
+/// fees that it receives.
 fn can_collect(shard: ShardAddress, address: &Address) -> bool {
     shard.contains(address) && !address.is_object()
 }

@@ -1,8 +1,7 @@
 //! The snapshot header: what a shard's committee signs at every epoch cut.
 //!
 //! A header commits to the shard's whole state, so clients and other shards verify proofs and
-//! credits against it. It has two digests: a BLAKE3 digest for ordinary use, and a Poseidon digest,
-//! which circuits can recompute.
+//! credits against it.
 
 mod certified;
 mod leaf;
@@ -58,12 +57,9 @@ pub struct SnapshotHeader {
     pub rules: Rules,
     /// Reserved for future use, and always 0.
     pub more: Field,
-    /// The money that the shard has exchanged with the rest of the network. At each level of the
-    /// hierarchy, the shard or the triangle that contains it has two siblings. For each sibling,
-    /// this field holds the total sent, the total received, and the newest epoch whose credits were
-    /// consumed.
+    /// The money that the shard has exchanged with the rest of the network.
     pub levels: SierpinskiClock,
-    /// Digest of the [`LinkChange`]s of this epoch.
+    /// Digest of the [`ChannelChange`]s of this epoch.
     pub links: Digest,
 }
 
@@ -83,11 +79,10 @@ impl SnapshotHeader {
             dense: DenseTime::ZERO,
             committee: committee.element(),
             next: committee.element(),
-            // These are the first rules, with the number 1.
             rules: Rules::OBJECTS,
             more: Field::ZERO,
             levels: SierpinskiClock::new(committee.shard().level()),
-            links: LinkChanges::default().digest(),
+            links: ChannelChanges::default().digest(),
         }
     }
 
@@ -151,7 +146,7 @@ impl SnapshotHeader {
 /// The state of the two channels between this shard and another shard, one for each direction,
 /// after an epoch in which at least one of the channels changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct LinkChange {
+pub struct ChannelChange {
     /// The other shard.
     pub peer: ShardAddress,
     /// This shard's outbox: the credits that it has sent to `peer`.
@@ -163,9 +158,9 @@ pub struct LinkChange {
 /// The channels that changed in an epoch, in ascending order of peer shard. The list is sent
 /// alongside the header, which commits to its digest.
 #[derive(Clone, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
-pub struct LinkChanges(pub Bounded<LinkChange, MAX_SOURCES>);
+pub struct ChannelChanges(pub Bounded<ChannelChange, MAX_SOURCES>);
 
-impl LinkChanges {
+impl ChannelChanges {
     /// Returns the digest that the header stores in `links`.
     #[must_use]
     pub fn digest(&self) -> Digest {
@@ -174,7 +169,7 @@ impl LinkChanges {
 
     /// Returns the channels with `peer`, if they are listed.
     #[must_use]
-    pub fn with(&self, peer: ShardAddress) -> Option<&LinkChange> {
+    pub fn with(&self, peer: ShardAddress) -> Option<&ChannelChange> {
         self.0.iter().find(|change| change.peer == peer)
     }
 

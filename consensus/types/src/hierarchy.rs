@@ -1,10 +1,9 @@
 //! The Merkle tree that combines the headers of all shards into one *global root*, and the paths
-//! which prove that a header is under that root. Each global cut has such a tree. This file also
-//! defines how often global cuts are made.
+//! which prove that a header is under that root.
 //!
 //! There is one leaf per shard, the Poseidon digest of its header, in the order of the shards'
 //! indices. An inner node is Poseidon(child 0, child 1, child 2), and the subtree below it is a
-//! *triangle*. A tree of h levels has 3^h leaves. With h = 0, the only leaf is the root.
+//! triangle. A tree of h levels has 3^h leaves. With h = 0, the only leaf is the root.
 
 use crate::clock::MAX_DRIFT_US;
 use crate::codec::Bounded;
@@ -122,8 +121,6 @@ impl GlobalPath {
     }
 }
 
-/// Copies `leaves` as the tree's bottom row. Returns `None` unless `level` is at most `MAX_LEVEL`
-/// and there are exactly 3^`level` leaves.
 fn row(level: u8, leaves: &[Field]) -> Option<Vec<Field>> {
     let fits =
         level <= MAX_LEVEL && u32::try_from(leaves.len()).ok()? == ShardAddress::count(level);
@@ -140,7 +137,6 @@ pub fn node_above(children: &[Field; 3]) -> Field {
     NODES.get(cache_key.finalize().as_bytes(), || poseidon(children))
 }
 
-/// Computes the row above `row`, with one parent for every three nodes.
 fn parents(row: &[Field]) -> Vec<Field> {
     row.as_chunks::<3>().0.iter().map(node_above).collect()
 }

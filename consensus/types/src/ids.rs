@@ -43,8 +43,8 @@ number! {
     Epoch(u64)
 }
 number! {
-    /// The number of an attempt to agree on one epoch's cut. Each view has a different proposer
-    /// than the one before.
+    /// A *view*: one attempt to agree on an epoch's cut. Each view has a different proposer than
+    /// the one before.
     View(u32)
 }
 number! {

@@ -1,9 +1,5 @@
 //! A network's limits and prices, which its genesis sets: how many resources a shard spends on
-//! objects at most, and what payments and storage cost. This file also has the size limits that
-//! several records share.
-//!
-//! *Fuel* measures the computation of a call. A shard meters fuel and stored bytes with two token
-//! buckets, whose refill rates are its *budgets*.
+//! objects at most, and what payments and storage cost.
 
 use crate::Amount;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -23,7 +19,7 @@ pub const MAX_SOURCES: usize = 38;
 /// The highest value that a genesis can set for [`Limits::arrivals_max`].
 pub const MAX_ARRIVALS: u32 = 1 << 16;
 
-/// The size of one unit of storage, in bytes.
+/// The size of one *unit* of storage, in bytes.
 pub const UNIT_BYTES: u64 = 64 << 10;
 
 /// The resource limits that apply to each shard of a network, and the network's prices.
@@ -54,8 +50,8 @@ pub struct Prices {
     pub units_max: u32,
 }
 
-/// The rates at which a shard's buckets of fuel and of bytes refill. A quorum of the shard's
-/// operators can change them.
+/// A shard's *budgets*: the rates at which its token buckets of fuel and of bytes refill. A quorum
+/// of the shard's operators can change them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Budgets {
     /// How many times the budgets have been changed since genesis. Each change must carry the next
@@ -79,7 +75,6 @@ pub struct OutOfRange {
     pub allowed: RangeInclusive<u64>,
 }
 
-/// Checks that `got` lies in `allowed`. `name` describes the value in the error.
 fn check_range(
     name: &'static str,
     got: u64,

@@ -1,13 +1,11 @@
 //! The log that orders a shard's operations on shared objects: its entries and votes, and how epoch
 //! cuts and shard states refer to it.
 //!
-//! One replica, the *sequencer*, groups *items* into hash-linked *entries*, and the committee votes
-//! on each entry. A cut appoints the sequencer, whose *term* lasts until a later cut appoints
-//! another.
+//! The sequencer groups [`Item`]s into hash-linked entries, and the committee votes on each entry.
+//! A cut appoints the sequencer, whose *term* lasts until a later cut appoints another.
 //!
-//! Each object has a *queue* of calls that run without a signed operation: the calls that it has
-//! scheduled itself, and those for incoming payments and messages. The sequencer adds the items
-//! that fill these queues and run their calls.
+//! The sequencer also adds the items that fill the objects' [queues](crate::operation::DueCall) and
+//! run their calls.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
@@ -100,8 +98,9 @@ pub fn position_of(ordinal: u64) -> (u64, u16) {
     (ordinal / ITEMS, u16::try_from(ordinal % ITEMS).unwrap_or(0))
 }
 
-/// One piece of work in a log entry. Clients submit operations, and the sequencer adds `Deliver`
-/// and `Due` items by itself. Those two have no effect if there is nothing for them to do.
+/// An *item*: one piece of work in a log entry. Clients submit operations, and the sequencer adds
+/// `Deliver` and `Due` items by itself. Those two have no effect if there is nothing for them to
+/// do.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub enum Item {
     /// An operation. Tag 0.
@@ -171,7 +170,7 @@ pub struct EntryHeader {
     pub shard: ShardAddress,
     /// Digest of the committee that may vote.
     pub committee: Digest,
-    /// The epoch whose cut appointed the sequencer.
+    /// The entry's term.
     pub term: Epoch,
     /// The replica that made the entry.
     pub sequencer: ReplicaIndex,

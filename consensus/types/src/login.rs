@@ -1,6 +1,6 @@
 //! Logins, with which a client proves to an endpoint that it owns a key.
 //!
-//! The node issues a *challenge*. The client signs it together with its own key and the host name
+//! The node issues a [`Challenge`]. The client signs it together with its own key and the host name
 //! in the URL that it has dialled.
 //!
 //! The host name prevents a relay attack. A malicious endpoint could give the client an honest

@@ -4,8 +4,7 @@
 //! address for an answer. Any message may be lost, duplicated or reordered, so replicas request
 //! what they lack with an [`Ask`].
 //!
-//! The *asker* is the replica that sends such a request. In the comments on requests, "Answer:"
-//! lists the kinds of [`Message`] that are sent back.
+//! In the comments on requests, "Answer:" lists the kinds of [`Message`] that are sent back.
 
 use crate::batch::Batch;
 use crate::codec::Bounded;
@@ -40,8 +39,7 @@ pub struct NodeId {
 }
 
 impl NodeId {
-    /// Returns the id of a follower of `shard`: a node that executes the shard's cuts but has no
-    /// seat in its committee. The index is 255, which no committee reaches.
+    /// Returns the id of a follower of `shard`. The index is 255, which no committee reaches.
     #[must_use]
     pub const fn follower(shard: ShardAddress) -> NodeId {
         NodeId { shard, replica: ReplicaIndex(u8::MAX) }
@@ -75,7 +73,7 @@ pub enum VoteRefusal {
     SeqPassed(Seq),
     /// The payer's balance at the voter does not cover the payment yet.
     Unfunded,
-    /// The voter has locked the slot (payer and seq) for this other payment.
+    /// The voter has locked the [slot](crate::Slot) for this other payment.
     Locked(Box<SignedPayment>),
     /// The voter already holds a certificate for this payment, and sends it after the vote.
     Certified,
@@ -89,8 +87,8 @@ pub enum VoteRefusal {
     SpentId,
 }
 
-/// A request for something that a replica lacks. The asker need not trust the replica that answers,
-/// because all answers except `Time` carry their own proof.
+/// A request for something that a replica, the *asker*, lacks. The asker need not trust the replica
+/// that answers, because all answers except `Time` carry their own proof.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum Ask {
     /// Requests the batch with this header digest, and every vote known for it. Answer: `Batch`,
@@ -145,10 +143,10 @@ pub enum Ask {
     /// Answer: a bounded number of `Entry` messages, and the newest quorums of votes as
     /// `LogCertificate`s.
     Log(Epoch, u64),
-    /// Requests the hand-overs (proofs of committee changes) that the asker lacks. The list tells
-    /// what the asker already knows: for each shard, the epoch in which its newest known committee
-    /// began. For a shard that is not listed, the asker knows only the genesis committee. Answer: a
-    /// bounded number of `HandOver`s, those of the listed shards first.
+    /// Requests the hand-overs that the asker lacks. The list tells what the asker already knows:
+    /// for each shard, the epoch in which its newest known committee began. For a shard that is not
+    /// listed, the asker knows only the genesis committee. Answer: a bounded number of `HandOver`s,
+    /// those of the listed shards first.
     HandOvers(Bounded<(ShardAddress, Epoch), MAX_SHARDS>),
     /// Requests the newest records that the asker itself has signed as a member of the committee
     /// with this digest, which is later than the genesis committee. Answer: `Records`.
@@ -195,8 +193,6 @@ pub struct Records {
 }
 
 impl Records {
-    /// Returns the digest of the committee in which these records were signed, judging by the first
-    /// record. Returns `None` if there are no records.
     fn committee(&self) -> Option<Digest> {
         let named = [
             self.votes.first().map(|vote| vote.committee),

@@ -216,7 +216,7 @@ pub type Outcome = Result<Vec<u8>, Failure>;
 /// The details that a node keeps for clients about an operation, besides its outcome. Of these, the
 /// shard's history commits only to the events.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
-pub struct Notes {
+pub struct Outputs {
     /// Events for clients that follow the objects.
     pub events: Vec<Event>,
     /// The calls that the operation's programs made to other objects, with only the first call to
@@ -249,8 +249,8 @@ pub struct NestedCall {
     pub method: u32,
 }
 
-/// A call that runs from an object's queue, without a signed operation. The queue holds the calls
-/// that the object has scheduled, and those for incoming payments, messages and replies.
+/// A call that runs from an object's queue, without a signed operation. An object's *queue* holds
+/// the calls that it has scheduled, and those for incoming payments, messages and replies.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct DueCall {
     /// The message or reply that caused the call, or `None` if the object scheduled the call

@@ -1,6 +1,5 @@
-//! Patches, which save bandwidth when a client watches a getter, a read-only method of an object.
-//! Instead of each new answer, the node sends a patch that turns the previous answer into the new
-//! one.
+//! Patches, which save bandwidth when a client watches a getter. Instead of each new answer, the
+//! node sends a patch that turns the previous answer into the new one.
 //!
 //! A patch is a series of steps, each of which appends to the new answer. Numbers are big-endian.
 //!
@@ -15,15 +14,12 @@
 
 use crate::operation::MAX_ANSWER_BYTES;
 
-/// The first byte of a step that copies from the previous answer.
 const COPY: u8 = 0;
-/// The first byte of a step that inserts new bytes.
 const INSERT: u8 = 1;
 
 /// The maximum size of a patch, which is that of a single insertion of the longest answer.
 const MAX_PATCH_BYTES: usize = MAX_ANSWER_BYTES + 5;
 
-/// The size in bytes of the blocks in which the previous answer is indexed.
 const BLOCK: usize = 8;
 
 /// The shortest range that is worth copying, in bytes. A copy splits an insertion in two, so it
@@ -31,7 +27,6 @@ const BLOCK: usize = 8;
 /// them.
 const COPY_MIN: usize = 16;
 
-/// The bit of a frame's first number that holds [`Frame::has_more`].
 const MORE: u64 = 1 << 63;
 
 /// The binary WebSocket message in which a node sends a patch to a client that has subscribed to
@@ -149,8 +144,7 @@ pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
     patch
 }
 
-/// Hashes a block to 24 bits for the table in `between`. Collisions are harmless, because `between`
-/// compares the bytes of each match.
+/// Collisions are harmless, because `between` compares the bytes of each match.
 fn hash(block: [u8; BLOCK]) -> usize {
     usize::try_from(
         u64::from_le_bytes(block).wrapping_mul(0x9e37_79b9_7f4a_7c15).swap_bytes() & 0xff_ffff,
@@ -158,7 +152,6 @@ fn hash(block: [u8; BLOCK]) -> usize {
     .unwrap_or(0)
 }
 
-/// Returns the length of the common prefix of two byte sequences.
 fn common_prefix_len<'a>(
     left: impl Iterator<Item = &'a u8>,
     right: impl Iterator<Item = &'a u8>,
@@ -166,7 +159,6 @@ fn common_prefix_len<'a>(
     left.zip(right).take_while(|(left, right)| left == right).count()
 }
 
-/// Appends a step that inserts `bytes` to `patch`, unless `bytes` is empty.
 fn insert(patch: &mut Vec<u8>, bytes: &[u8]) {
     if !bytes.is_empty() {
         patch.push(INSERT);
@@ -175,12 +167,10 @@ fn insert(patch: &mut Vec<u8>, bytes: &[u8]) {
     }
 }
 
-/// Appends an offset or a length to `patch`, as a big-endian `u32`.
 fn put_number(patch: &mut Vec<u8>, number: usize) {
     patch.extend(u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes());
 }
 
-/// Removes a big-endian `u32` from the front of `patch`. Returns `None` if `patch` is too short.
 fn take_number(patch: &mut &[u8]) -> Option<usize> {
     u32::from_be_bytes(patch.split_off(..4)?.try_into().ok()?).try_into().ok()
 }

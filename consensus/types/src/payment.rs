@@ -1,14 +1,10 @@
 //! Payments, which clients sign to move money, with their ids and memos.
 //!
-//! A payment occupies a *slot*: its payer's account, together with a sequence number (seq). A
-//! *memo* is data that the payer attaches for the payee. If the payee is an object, the payment is
-//! also called a *message*, its memo can call a method, and the object sends back a *reply*.
-//!
 //! Byte layout of a payment (all integers little endian): network u32 · payer key 32 B · seq u64 ·
 //! payee address 32 B · amount u64 · memo length u32 and that many bytes (≤ 64, or a
-//! [call](call_memo)) · request id 16 B. Its id is the hash of these bytes in [`Domain::Payment`]; the
-//! payer signs the 32 bytes of the id with ed25519. A signed payment is the payment followed by the
-//! 64-byte signature.
+//! [call](call_memo)) · request id 16 B. Its id is the hash of these bytes in [`Domain::Payment`];
+//! the payer signs the 32 bytes of the id with ed25519. A signed payment is the payment followed by
+//! the 64-byte signature.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -31,24 +27,24 @@ pub const MAX_PAYMENT_BYTES: usize = 4 + 32 + 8 + 32 + 8 + 4 + MAX_CALL_BYTES + 
 
 /// The first byte of a memo that is a call. UTF-8 never contains this byte, so a text cannot be
 /// mistaken for a call.
-const CALL_MARK: u8 = 0xff;
+const CALL_PREFIX: u8 = 0xff;
 
-/// Data from the payer for the payee: up to [`MAX_MEMO_BYTES`] arbitrary bytes, or a method call if
-/// the payee is an object.
+/// A *memo*, which is data from the payer for the payee: up to [`MAX_MEMO_BYTES`] arbitrary bytes,
+/// or a method call if the payee is an object.
 pub type Memo = Bounded<u8, MAX_CALL_BYTES>;
 
 /// Builds the memo that calls a method of the payee: the byte 0xFF, the method as a u32, and the
 /// arguments. Returns `None` if the arguments are too long.
 #[must_use]
 pub fn call_memo(method: u32, arguments: &[u8]) -> Option<Memo> {
-    Bounded::new([&[CALL_MARK], &method.to_le_bytes()[..], arguments].concat()).ok()
+    Bounded::new([&[CALL_PREFIX], &method.to_le_bytes()[..], arguments].concat()).ok()
 }
 
 /// Parses a memo that `call_memo` has built, and returns the method's id and the arguments. Returns
 /// `None` if the memo is not a call.
 #[must_use]
 pub fn read_call(memo: &[u8]) -> Option<(u32, &[u8])> {
-    let (method, arguments) = memo.strip_prefix(&[CALL_MARK])?.split_first_chunk()?;
+    let (method, arguments) = memo.strip_prefix(&[CALL_PREFIX])?.split_first_chunk()?;
     Some((u32::from_le_bytes(*method), arguments))
 }
 
@@ -98,7 +94,10 @@ impl fmt::Display for PaymentId {
     }
 }
 
-/// A payment's position in its payer's own order. At most one payment is ever kept per slot.
+/// A *slot*: one sequence number (seq) of one payer. At most one payment is ever kept per slot.
+///
+/// A cut *settles* a slot either by applying a payment or by making the slot void. A slot is
+/// *contested* if its payer has signed two payments for it.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
@@ -145,8 +144,8 @@ pub enum Intent {
     /// receipt proves that no other payment with that id has happened, or ever will.
     Cancel,
     /// It is a *revocation*: a payment of 0 to oneself with the memo `revoke`. Replicas accept it
-    /// once, even if its id is used or too old. So its receipt proves only that no later payment will
-    /// have that id.
+    /// once, even if its id is used or too old. So its receipt proves only that no later payment
+    /// will have that id.
     Revoke,
 }
 

@@ -6,8 +6,6 @@
 //! | [`ObjectProof`] | a value of an object's state, or its absence |
 //! | [`SeqProof`] | which payment used a payer's seq, or that the seq is void |
 //! | [`HistoryReceipt`] | a credit, the outcome of a message, or the outcome and the events of an operation; it includes its header |
-//!
-//! `smt-ledger` builds them, and its documentation describes the tries that they lead through.
 
 mod entry;
 mod record;

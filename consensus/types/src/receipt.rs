@@ -1,8 +1,6 @@
 //! Receipts, which prove offline that a payment is final.
 //!
-//! A payment is final once a quorum of q replicas has signed that it applied the payment. Each
-//! signer also states its *open epoch*, the first epoch for which it had not yet signed a report.
-//! *Hand-overs* prove the changes of committee since genesis.
+//! A payment is final once a quorum of q replicas has signed that it applied the payment.
 //!
 //! Byte layout: `rcpt` · version u8 · batch header · signed payment · batch path · count u32 and
 //! that many applied parts {replica u8, bits, open epoch u64, signature 64 B} · count u32 and that
@@ -22,7 +20,6 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 use std::sync::Arc;
 
-/// The first bytes of a receipt.
 const LABEL: Label = Label { mark: *b"rcpt", version: 1 };
 
 /// The maximum size of a receipt, in bytes.
@@ -35,7 +32,7 @@ pub struct AppliedPart {
     pub replica: ReplicaIndex,
     /// The payments of the batch that the signer has applied.
     pub bits: Bitmap,
-    /// The signer's open epoch at the time of signing.
+    /// The signer's [open epoch](crate::Applied::open_epoch) at the time of signing.
     pub open_epoch: Epoch,
     /// The signature of the applied record.
     pub signature: Signature,
@@ -86,8 +83,8 @@ pub struct FinalPayment {
 }
 
 impl FinalPayment {
-    /// Wraps a payment that a verified history receipt has proven to be in the cut of `epoch`.
-    /// `since` is the first epoch of the committee that has signed the receipt's header.
+    /// Wraps a payment that a history receipt has proven to be in the cut of `epoch`. `since` is
+    /// the first epoch of the committee that has signed the receipt's header.
     pub(crate) fn archived(payment: SignedPayment, epoch: Epoch, since: Epoch) -> FinalPayment {
         FinalPayment { payment, epoch, served: (since, None) }
     }
@@ -199,8 +196,7 @@ impl Receipt {
         })
     }
 
-    /// Verifies the payment, its path and the applied records under `committee`. Returns the
-    /// largest open epoch among the signatures.
+    /// Verifies the payment and the applied records, and returns the largest open epoch among them.
     fn verify_signed_by(
         &self,
         committee: &Committee,

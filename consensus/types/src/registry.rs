@@ -1,9 +1,8 @@
 //! The interface of the *registry*, a built-in object in each shard that publishes programs,
-//! creates objects, and manages storage and gas. This file has the registry's address, its methods
-//! and its limits.
+//! creates objects, and manages storage and gas.
 //!
 //! A *holder* is a user's key or an object that has storage or gas. Its *quota* is the storage that
-//! it may use, counted in *units*.
+//! it may use, counted in [units](crate::limits::UNIT_BYTES).
 //!
 //! A *family* is a set of addresses that share their first nine trits. A network has at most nine
 //! levels, so a family is always within one shard.
@@ -91,7 +90,6 @@ pub fn program_hash(module: &[u8]) -> Digest {
 /// cached.
 fn built_in_objects(shard: ShardAddress) -> (Address, Address) {
     static FOUND: LazyLock<Cache<(Address, Address)>> = LazyLock::new(|| Cache::new(64));
-    // `of_object` gives a hash the bit pattern that marks an address as an object's.
     let address = move |number: u32| {
         Address::of_object(hash::hash_of(Domain::BuiltInObject, &(shard, number)).0)
     };

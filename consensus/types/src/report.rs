@@ -1,8 +1,6 @@
-//! Reports, in which a replica lists what it has applied that is not yet in a cut.
+//! Reports, from which a proposer forms an epoch's cut.
 //!
-//! A proposer forms an epoch's cut from the union of a quorum of reports. A *slot* is one seq of
-//! one payer, and is *contested* if the payer has signed two payments for it. A *source* is a shard
-//! that sends credits to this one.
+//! The cut is the union of a quorum of them.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::MAX_REPLICAS;
@@ -60,7 +58,7 @@ impl BatchBits {
 /// credits up to that point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct SourceCount {
-    /// The source.
+    /// The *source*: a shard that sends credits to this one.
     pub source: ShardAddress,
     /// The number of credits from the source up to this point.
     pub count: u64,
@@ -76,8 +74,9 @@ impl From<SourceCount> for Descent {
     }
 }
 
-/// A replica's signed report for an epoch. Once a replica has signed its first report for an epoch,
-/// the payments that it applies count towards the next epoch.
+/// A *report*: a replica's signed list, for an epoch, of what it has applied that is not yet in a
+/// cut. Once a replica has signed its first report for an epoch, the payments that it applies count
+/// towards the next epoch.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Report {
     /// The network.

@@ -1,9 +1,8 @@
 //! Changes of a shard's committee, rules and budgets, and the records that let anybody follow the
 //! committees from genesis on.
 //!
-//! A *seat* is one position in a committee. Its keys can be replaced, but the number of seats is
-//! fixed. Replacing them *closes* the committee and begins a new one, and a *hand-over* is the
-//! signed proof of that change.
+//! A seat's keys can be replaced, but the number of seats is fixed. Replacing them *closes* the
+//! committee and begins a new one.
 
 use crate::codec::Bounded;
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
@@ -130,7 +129,6 @@ impl HandOver {
         let since = header.epoch.next().ok_or(SeatError::Next)?;
         let next =
             Committee::from_epoch(header.network, header.shard, since, self.members.to_vec())?;
-        // `element` is the Poseidon hash by which headers name a committee.
         if next.element() == header.next { Ok(next) } else { Err(SeatError::Next) }
     }
 
@@ -149,8 +147,7 @@ impl HandOver {
         if replaces_another_seat || next.size() != old.size() {
             return Err(SeatError::Next);
         }
-        // A committee of three tolerates no Byzantine replica, and the replaced key may be stolen.
-        // So the quorum must consist of the other two seats.
+        // The replaced key may be stolen (see `Reconfiguration::left_out`).
         let is_triad = old.liars() == 0;
         let has_replaced_seat_signed = self.signatures.iter().any(|signed| signed.replica == seat);
         if is_triad && has_replaced_seat_signed {
@@ -163,7 +160,6 @@ impl HandOver {
 /// The committees of one shard from genesis on, with the hand-overs between them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Succession {
-    /// Each closed committee, oldest first, with the hand-over that has closed it.
     closed: Vec<(Arc<Committee>, HandOver)>,
     newest: Arc<Committee>,
 }
@@ -201,7 +197,6 @@ impl Succession {
         let mut succession = Succession::new(genesis);
         for hand_over in hand_overs {
             match hand_over.successor() {
-                // `is_of` checks that the header names this committee as its signer.
                 Ok(next) if hand_over.header.is_of(&succession.newest) => {
                     succession.close(hand_over, next)
                 }
@@ -224,7 +219,6 @@ impl Succession {
         Ok(())
     }
 
-    /// Records that `hand_over` has closed the newest committee, and makes `next` the newest.
     fn close(&mut self, hand_over: HandOver, next: Committee) {
         self.closed.push((std::mem::replace(&mut self.newest, Arc::new(next)), hand_over));
     }
@@ -259,7 +253,6 @@ impl Succession {
         self.closing(epoch).map(|(_, hand_over)| hand_over)
     }
 
-    /// Finds the closed committee that signed `epoch`, with its hand-over.
     fn closing(&self, epoch: Epoch) -> Option<&(Arc<Committee>, HandOver)> {
         self.closed.iter().find(|(_, hand_over)| hand_over.header.epoch >= epoch)
     }

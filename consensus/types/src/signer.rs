@@ -115,7 +115,6 @@ impl Checker for RealChecker {
 /// Its results are the same as those of [`RealChecker`].
 #[derive(Debug)]
 pub struct CachedChecker {
-    /// The BabyJubJub keys of committee members.
     committees: JubKeyCache,
 }
 
@@ -128,7 +127,7 @@ const COMMITTEE_KEYS: usize = 1024;
 static KEYS: LazyLock<KeyCache> = LazyLock::new(|| KeyCache::new(65_536));
 
 impl Default for CachedChecker {
-    /// Creates a checker. Each committee member whose header signature it verifies adds 4 KiB.
+    /// Each committee member whose header signature the checker verifies adds 4 KiB.
     fn default() -> Self {
         CachedChecker { committees: JubKeyCache::new(COMMITTEE_KEYS) }
     }

@@ -1,7 +1,7 @@
 //! Verdicts, which prove what became of a call that has a [request id](crate::RequestId).
 //!
-//! Such a call is seq 0 of its own lane, and has an expiry that follows from its id. So a verdict is
-//! about the lane and the expiry, and covers every attempt with that id, whatever its arguments.
+//! Such a call is seq 0 of its own lane, and has an expiry that follows from its id. So a verdict
+//! is about the lane and the expiry, and covers every attempt with that id, whatever its arguments.
 //!
 //! Byte layout (all integers little endian): `vrdt` · version u8 · finding · count u32 and that
 //! many {replica u8, signature 64 B} · count u32 and that many hand-overs. A finding is: network
@@ -21,7 +21,6 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 use std::sync::Arc;
 
-/// The first bytes of a verdict.
 const LABEL: Label = Label { mark: *b"vrdt", version: 1 };
 
 /// The maximum size of a verdict, in bytes.
@@ -73,7 +72,7 @@ impl RanCall {
     }
 }
 
-/// A replica's statement of what became of a call. It can never change.
+/// A *finding*: a replica's statement of what became of a call. It can never change.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Finding {
     /// The network.
@@ -94,7 +93,7 @@ impl Finding {
     }
 }
 
-/// A finding with the signatures of a quorum.
+/// A *verdict*: a finding with the signatures of a quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// The finding.

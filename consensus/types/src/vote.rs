@@ -197,7 +197,6 @@ impl Certificate {
     }
 }
 
-/// Returns the payments that any of `votes` accepts, in a batch of `count` payments.
 fn accepted(votes: &[VotePart], count: u16) -> Bitmap {
     let mut bits = Bitmap::zeros(count);
     for part in votes {
@@ -206,8 +205,8 @@ fn accepted(votes: &[VotePart], count: u16) -> Bitmap {
     bits
 }
 
-/// A replica's signed record that it has stored and applied the payments `bits` of a batch. The
-/// replica may later sign another record with more payments.
+/// An *applied record*: a replica's signed statement that it has stored and applied the payments
+/// `bits` of a batch. The replica may later sign another record with more payments.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Applied {
     /// Digest of the committee.
@@ -218,9 +217,9 @@ pub struct Applied {
     pub replica: ReplicaIndex,
     /// All payments of the batch the signer has applied so far.
     pub bits: Bitmap,
-    /// The signer's open epoch, which is the first one that it has not yet reported on. The signer
-    /// promises to list these payments in its report for this epoch, and in every later report
-    /// until a cut includes them.
+    /// The signer's *open epoch*, which is the first one that it has not yet reported on. The
+    /// signer promises to list these payments in its report for this epoch, and in every later
+    /// report until a cut includes them.
     pub open_epoch: Epoch,
     /// The ed25519 signature over [`Applied::digest`].
     pub signature: Signature,

@@ -1,8 +1,7 @@
 //! Starts a swarm, and rebuilds it after a panic.
 //!
-//! A *swarm* is one node's end of the peer-to-peer network. The `Driver` is the event loop that
-//! runs it. The driver and its queues survive a panic, so the caller's handles keep working with
-//! the rebuilt swarm.
+//! The [`Driver`] and its queues survive a panic, so the caller's handles keep working with the
+//! rebuilt swarm.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -23,9 +22,7 @@ use crate::event::SwarmEvent;
 use crate::handle::{Shared, SwarmHandle, count};
 use crate::inbox::{EventReceiver, Inbox};
 
-/// The maximum number of commands queued for the swarm's task.
 const COMMANDS_MAX: usize = 1_024;
-/// The time limit for the transport to report its listening address.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 /// The wait before rebuilding the swarm, so that a peer that can trigger a panic cannot keep a CPU
 /// core busy.
@@ -41,14 +38,12 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let local = config.keypair.public().to_peer_id();
     let shared =
         Arc::new(Shared::new(local, config.topics.clone(), config.ask_only, config.limits.clone()));
-    // These are the sending and the receiving end of the caller's queue of events.
     let (inbox, events) = Inbox::new(&config.limits, Arc::clone(&config.admission));
     let (swarm, listen) = build_and_listen(&config, &panicked, &shared, &inbox).await?;
     // A swarm that is built again must use the same port.
     config.listen = listen.clone();
     shared.listen.get_or_init(|| listen.clone());
     let (commands, command_queue) = mpsc::channel(COMMANDS_MAX);
-    // This queue carries the caller's responses to requests and its verdicts on gossip.
     let (answers, answer_queue) = mpsc::unbounded_channel();
     // Nothing is sent on this channel. Dropping `alive` tells the handles that the task has exited.
     let (alive, done) = watch::channel(());
@@ -60,7 +55,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
         answers: answer_queue,
         reply_to: answers.downgrade(),
         inbox,
-        links: HashMap::new(),
+        peer_states: HashMap::new(),
         pending: HashMap::new(),
         timers: BTreeSet::new(),
         draws: 0,
@@ -87,7 +82,6 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
         }
         count(&driver.shared.counters.restarts, 1);
         tracing::error!(peer = %driver.shared.local, "the swarm panicked and is built again");
-        // Forget the old swarm's connections and timers, and fail its pending requests.
         driver.reset();
         swarm = loop {
             tokio::select! {
@@ -112,7 +106,6 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
     }
 }
 
-/// Builds a swarm, waits until it listens, and returns it with its listening address.
 async fn build_and_listen(
     config: &SwarmConfig,
     panicked: &Arc<Notify>,

@@ -11,7 +11,6 @@ use std::{
 
 use libp2p::{Multiaddr, multiaddr::Protocol};
 
-/// Returns the IP address in `addr`, if it has one.
 pub(super) fn ip(addr: &Multiaddr) -> Option<IpAddr> {
     addr.iter().find_map(|part| match part {
         Protocol::Ip4(ip) => Some(ip.into()),
@@ -22,7 +21,7 @@ pub(super) fn ip(addr: &Multiaddr) -> Option<IpAddr> {
 
 /// Maps an address to the range that one host usually controls, which is a single IPv4 address or
 /// an IPv6 /48 network.
-pub(super) fn origin(ip: IpAddr) -> IpAddr {
+pub(super) fn subnet(ip: IpAddr) -> IpAddr {
     match ip {
         IpAddr::V4(_) => ip,
         IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() >> 80 << 80).into(),

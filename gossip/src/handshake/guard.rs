@@ -30,19 +30,16 @@ const SYN_OR_RST: u16 = 1 | 8;
 /// other frames, because a stream costs tasks and buffers.
 const STREAM_TOKENS: u32 = 10;
 
-/// The rate limit on a peer's frames.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Allowance {
     /// The sustained rate, in tokens per second. An ordinary frame costs one token.
     pub(crate) per_second: u32,
-    /// The capacity of the bucket, in tokens.
     pub(crate) burst: u32,
     /// Whether frames that carry data count towards the limit. They do not count for committee
     /// members, because the application already limits them by the rate at which it reads.
     pub(crate) counts_data: bool,
 }
 
-/// The fields of a Yamux frame header that the guard needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Header {
     kind: u8,
@@ -55,15 +52,12 @@ struct Header {
 struct Frames {
     /// The header that is being assembled, which can arrive in several reads.
     header: [u8; HEADER_BYTES],
-    /// The number of bytes of `header` that have arrived.
     filled: usize,
     /// The number of body bytes to skip before the next header.
     body: usize,
 }
 
 impl Frames {
-    /// Consumes the next `bytes` of the stream, and calls `each` with every header that they
-    /// complete. Bodies are skipped.
     fn feed(&mut self, mut bytes: &[u8], mut each: impl FnMut(Header)) {
         while !bytes.is_empty() {
             if self.body > 0 {
@@ -96,8 +90,6 @@ impl Frames {
     }
 }
 
-/// Feeds `bytes` to the parser in chunks of `size`, and returns the kind, flags and length of every
-/// frame. Tests and fuzz targets use this.
 pub(crate) fn headers(bytes: &[u8], size: usize) -> Vec<(u8, u16, u32)> {
     let (mut frames, mut found) = (Frames::default(), Vec::new());
     let mut note = |Header { kind, flags, length }: Header| found.push((kind, flags, length));
@@ -105,23 +97,18 @@ pub(crate) fn headers(bytes: &[u8], size: usize) -> Vec<(u8, u16, u32)> {
     found
 }
 
-/// A connection whose frames are counted.
 #[derive(Debug)]
 pub(crate) struct Guarded<C> {
     io: C,
     inbound: Frames,
     outbound: Frames,
     allowance: Allowance,
-    /// The number of tokens left in the bucket.
     left: u32,
-    /// When `left` was last refilled.
     since: Instant,
-    /// Whether we have sent a GoAway.
     has_sent_go_away: bool,
 }
 
 impl<C> Guarded<C> {
-    /// Wraps the connection `io`, starting with a full bucket.
     pub(crate) fn new(io: C, allowance: Allowance) -> Self {
         let (inbound, outbound) = Default::default();
         Self {
@@ -164,8 +151,6 @@ fn weight(header: Header, counts_data: bool) -> u32 {
 }
 
 impl<C: AsyncRead + Unpin> AsyncRead for Guarded<C> {
-    /// Reads from the connection and charges the frames that have arrived. Fails if the peer has
-    /// exceeded its allowance, and reports the end of the stream once we have sent a GoAway.
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -190,7 +175,6 @@ impl<C: AsyncRead + Unpin> AsyncRead for Guarded<C> {
 }
 
 impl<C: AsyncWrite + Unpin> AsyncWrite for Guarded<C> {
-    /// Writes to the connection, and records whether the written bytes contain a GoAway.
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,

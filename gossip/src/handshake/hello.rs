@@ -1,6 +1,5 @@
 //! The messages of the handshake that begins each connection, and their exchange. A *hello* names
-//! the sender's network and wire versions. A *proof* establishes the sender's *role*: whether it is
-//! a committee member. The caller's `Admission` creates and verifies proofs.
+//! the sender's network and wire versions, and a proof establishes its [role](crate::PeerRole).
 //!
 //! ```text
 //! hello = newest version: u16 LE · network: u32 LE · genesis: 32 bytes · nonce: 32 bytes
@@ -24,13 +23,10 @@ use super::{
     Admission, Challenge, Greeted, HandshakeError, NONCE_BYTES, NetworkTag, PROOF_BYTES_MAX,
 };
 
-/// The size of a hello, in bytes.
 const HELLO_BYTES: usize = 2 + 4 + 32 + NONCE_BYTES + 2;
 
-/// Why a hello failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HelloError {
-    /// The peer is incompatible, or its proof is invalid.
     #[error(transparent)]
     Refused(#[from] HandshakeError),
     /// The connection failed, or we could not create our nonce or proof.
@@ -38,7 +34,6 @@ pub(crate) enum HelloError {
     Io(#[from] io::Error),
 }
 
-/// Encodes our hello from our network, our versions and `nonce`.
 fn encode(tag: &NetworkTag, nonce: &[u8; NONCE_BYTES]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(HELLO_BYTES);
     bytes.extend_from_slice(&tag.newest.to_le_bytes());
@@ -49,7 +44,6 @@ fn encode(tag: &NetworkTag, nonce: &[u8; NONCE_BYTES]) -> Vec<u8> {
     bytes
 }
 
-/// Decodes a hello into the peer's network tag and its nonce.
 fn decode(bytes: &[u8; HELLO_BYTES]) -> (NetworkTag, [u8; NONCE_BYTES]) {
     // The fields have fixed sizes that add up to `HELLO_BYTES`, so the fallback is never used.
     fn part<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
@@ -64,8 +58,6 @@ fn decode(bytes: &[u8; HELLO_BYTES]) -> (NetworkTag, [u8; NONCE_BYTES]) {
     (tag, part(bytes, 38))
 }
 
-/// Exchanges hellos and proofs with `peer` over `io`, and returns the peer's role and the agreed
-/// wire version.
 pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     io: &mut T,
     ours: &NetworkTag,
@@ -86,7 +78,6 @@ pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     }
     let version =
         ours.common_version(&theirs).ok_or(HandshakeError::OtherVersion { theirs, ours })?;
-    // Prove our own role. In a `Challenge`, the speaker proves and the listener verifies.
     let proof =
         admission.introduce(&Challenge { speaker: local, listener: peer, nonce: their_nonce });
     let length = u16::try_from(proof.len()).ok().filter(|_| proof.len() <= PROOF_BYTES_MAX);
@@ -104,7 +95,6 @@ pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     }
     let mut proof = vec![0; length];
     io.read_exact(&mut proof).await?;
-    // Verify the peer's proof, which must be bound to our nonce.
     let challenge = Challenge { speaker: peer, listener: local, nonce };
     let role = admission.judge(&challenge, &proof).map_err(HandshakeError::Proof)?;
     Ok(Greeted { role, version })

@@ -1,11 +1,10 @@
 //! Restricts a libp2p behaviour to connections of committee members.
 //!
-//! Each connection starts with a *hello*, our handshake, in which a peer can prove that it is a
-//! *member*. A member is identified by its committee key, which is separate from its libp2p peer
-//! id.
+//! A member is identified by the committee key that it proves in the handshake, which is separate
+//! from its libp2p peer id.
 //!
-//! Non-members, or *other peers*, can stay connected in limited numbers. Their connections get a
-//! dummy handler, so the wrapped behaviour never sees them.
+//! Non-members can stay connected in limited numbers. Their connections get a dummy handler, so the
+//! wrapped behaviour never sees them.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -38,7 +37,6 @@ const KEPT_PER_MEMBER_MAX: usize = 3;
 /// `KEPT_PER_MEMBER_MAX`, because it also counts connections that we are still closing.
 const OPEN_PER_MEMBER_MAX: usize = 12;
 
-/// Why a connection is refused after its hello.
 #[derive(Debug, thiserror::Error)]
 enum Denied {
     #[error("no hello is known of this connection")]
@@ -51,15 +49,11 @@ enum Denied {
     Crowd,
 }
 
-/// A member's connection.
 struct Member {
     connection: ConnectionId,
     peer: PeerId,
-    /// The key that identifies the member.
     key: Vec<u8>,
-    /// The wire version that the handshake has agreed on.
     version: u16,
-    /// Whether we have decided to close this connection.
     closing: bool,
 }
 
@@ -67,7 +61,6 @@ struct Member {
 struct OtherPeer {
     connection: ConnectionId,
     peer: PeerId,
-    /// The remote IP address.
     from: Option<IpAddr>,
     /// The lowest number that no other such connection had when this one arrived.
     place: usize,
@@ -79,7 +72,6 @@ enum Requester {
     /// All connections that have had this [`OtherPeer::place`]. A request can outlive its
     /// connection, so a peer must not get a fresh allowance by reconnecting.
     Place(usize),
-    /// The member with this key.
     Member(Vec<u8>),
 }
 
@@ -97,21 +89,15 @@ fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
     Some(others.remove(loser))
 }
 
-/// Runs `B` on the connections of committee members only, and bounds the number of other
-/// connections and of their requests.
 pub(crate) struct MembersOnly<B> {
     pub(crate) inner: B,
     shared: Arc<Shared>,
     /// The permits of each party that has requests in progress on the protocol for non-members.
     requests: Mutex<HashMap<Requester, Arc<Semaphore>>>,
-    /// The application's hooks, which are notified of each new connection of a member.
     admission: Arc<dyn Admission>,
-    /// The members' connections, oldest first. The list is short (see [`OPEN_PER_MEMBER_MAX`]).
     members: Vec<Member>,
-    /// Inbound connections of other peers, oldest first.
     others: Vec<OtherPeer>,
     others_max: usize,
-    /// Connections to close.
     closing: VecDeque<(ConnectionId, PeerId)>,
     /// Whether this node is itself outside every committee, in which case `B` runs on no
     /// connection.
@@ -119,7 +105,6 @@ pub(crate) struct MembersOnly<B> {
 }
 
 impl<B> MembersOnly<B> {
-    /// Wraps `inner`. At most `others_max` inbound connections of non-members are kept.
     pub(crate) fn new(
         inner: B,
         shared: Arc<Shared>,
@@ -131,15 +116,12 @@ impl<B> MembersOnly<B> {
         Self { inner, shared, admission, requests, members, others, others_max, closing, ask_only }
     }
 
-    /// Returns whether this is a member's connection.
     pub(crate) fn is_member(&self, connection: ConnectionId) -> bool {
         self.members.iter().any(|member| member.connection == connection)
     }
 
-    /// Returns the remote IP address of a non-member's connection. An IPv6 address is truncated to
-    /// its /48 prefix.
-    pub(crate) fn origin(&self, connection: ConnectionId) -> Option<IpAddr> {
-        self.others.iter().find(|other| other.connection == connection)?.from.map(crowding::origin)
+    pub(crate) fn subnet(&self, connection: ConnectionId) -> Option<IpAddr> {
+        self.others.iter().find(|other| other.connection == connection)?.from.map(crowding::subnet)
     }
 
     /// Returns a permit for a request that has arrived on the protocol for non-members. Returns
@@ -160,12 +142,10 @@ impl<B> MembersOnly<B> {
         Arc::clone(permits).try_acquire_owned().ok()
     }
 
-    /// Returns whether `B` runs on this connection.
     fn runs_inner_on(&self, connection: ConnectionId) -> bool {
         !self.ask_only && self.is_member(connection)
     }
 
-    /// Returns the number of connections on which `peer` has proven to be a member.
     pub(crate) fn connections(&self, peer: PeerId) -> usize {
         self.members.iter().filter(|member| member.peer == peer).count()
     }
@@ -180,10 +160,6 @@ impl<B> MembersOnly<B> {
         &self.shared.handshakes
     }
 
-    /// Checks that the member with this key may open another connection.
-    ///
-    /// # Errors
-    /// [`Denied::Crowd`].
     fn check_room_for(&self, key: &[u8]) -> Result<(), ConnectionDenied> {
         let count = self.members.iter().filter(|member| member.key == key).count();
         if count < OPEN_PER_MEMBER_MAX { Ok(()) } else { Err(ConnectionDenied::new(Denied::Crowd)) }
@@ -204,7 +180,6 @@ impl<B> MembersOnly<B> {
         key: Vec<u8>,
         version: u16,
     ) {
-        // Tell the application which peer id this member now uses.
         self.admission.enter(&key, peer);
         let mut staying = 1usize;
         for member in
@@ -222,7 +197,6 @@ impl<B> MembersOnly<B> {
         self.closing.extend(evicted.map(|other| (other.connection, other.peer)));
     }
 
-    /// Removes a connection from all tables, and returns whether it was a member's.
     fn forget(&mut self, connection: ConnectionId) -> bool {
         self.others.retain(|other| other.connection != connection);
         self.closing.retain(|(id, _)| *id != connection);
@@ -246,11 +220,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         self.inner.handle_pending_inbound_connection(connection, local, remote)
     }
 
-    /// Accepts or denies an inbound connection according to the result of its handshake.
-    ///
-    /// A member gets `B`'s handler, unless this node is itself a non-member. A non-member gets the
-    /// dummy handler, and displaces an older non-member if there are too many. A non-member is
-    /// denied if it has the peer id of a connected member.
     fn handle_established_inbound_connection(
         &mut self,
         connection: ConnectionId,
@@ -258,7 +227,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        // Collect the result of the handshake, which the connection's task has recorded.
         match self.handshakes().take(peer, remote) {
             Some(Greeted { role: PeerRole::Member(key), version }) => {
                 self.check_room_for(&key)?;
@@ -299,8 +267,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         self.inner.handle_pending_outbound_connection(connection, peer, addresses, role)
     }
 
-    /// Accepts a connection that we have dialled only if the peer has proven to be a member. The
-    /// connection gets `B`'s handler, unless this node is itself a non-member.
     fn handle_established_outbound_connection(
         &mut self,
         connection: ConnectionId,
@@ -309,7 +275,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        // Collect the result of the handshake, which the connection's task has recorded.
         match self.handshakes().take(peer, addr) {
             Some(Greeted { role: PeerRole::Member(key), version }) => {
                 self.check_room_for(&key)?;
@@ -332,8 +297,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         }
     }
 
-    /// Forgets connections that have closed or failed, and forwards the event to `B`, unless it
-    /// concerns an established connection on which `B` does not run.
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match event {
             // Correct the connection counts in these events, because `B` knows only members'
@@ -365,7 +328,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         }
     }
 
-    /// Forwards an event from `B`'s handler to `B`. The dummy handler emits no events.
     fn on_connection_handler_event(
         &mut self,
         peer: PeerId,
@@ -378,7 +340,6 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         }
     }
 
-    /// Asks the swarm to close the next displaced connection, or polls `B` if there is none.
     fn poll(
         &mut self,
         cx: &mut Context<'_>,

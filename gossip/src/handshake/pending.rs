@@ -1,8 +1,5 @@
 //! Limits the number of inbound connections that have not finished the handshake. Anybody can open
 //! such connections, and each takes memory.
-//!
-//! An *origin* is an IPv4 address or an IPv6 /48 network. The *address book* lists the known peers
-//! that this node stays connected to.
 
 use std::{
     convert::Infallible,
@@ -23,34 +20,32 @@ use libp2p::{
 };
 use tokio::sync::oneshot;
 
-use super::crowding::{self, most_crowded, origin};
+use super::crowding::{self, most_crowded, subnet};
 use crate::handle::Shared;
 
 /// The number of handshakes that an address in the address book may have outside the limits.
 const RESERVED_EACH: usize = 4;
 
-/// An inbound handshake in progress.
 struct Entry {
     ip: Option<IpAddr>,
     /// Dropping this sender ends the handshake. It is closed once the handshake is over.
     keep: oneshot::Sender<Infallible>,
 }
 
-/// The inbound handshakes in progress, which are limited in total and per origin. At a limit, a new
-/// handshake displaces the oldest one of the most crowded network. Refusing the new one instead
-/// would let silent sockets lock everybody out.
+/// The inbound handshakes in progress, which are limited in total and per
+/// [subnet](crowding::subnet). At a limit, a new handshake displaces the oldest one of the most
+/// crowded network. Refusing the new one instead would let silent sockets lock everybody out.
 struct Pending {
-    /// The handshakes that count towards the limits, oldest first.
     waiting: Vec<Entry>,
     /// Handshakes from addresses in the address book, which are never displaced.
     reserved: Vec<Entry>,
     max: usize,
-    per_origin_max: usize,
+    per_subnet_max: usize,
 }
 
 impl Pending {
-    fn new(max: usize, per_origin_max: usize) -> Self {
-        Self { waiting: Vec::new(), reserved: Vec::new(), max, per_origin_max }
+    fn new(max: usize, per_subnet_max: usize) -> Self {
+        Self { waiting: Vec::new(), reserved: Vec::new(), max, per_subnet_max }
     }
 
     /// Registers a handshake from `ip`, which is in the address book if `is_known` is set. The
@@ -70,9 +65,9 @@ impl Pending {
             return Some(displaced);
         }
         let all = self.waiting.iter().map(|entry| entry.ip).chain([ip]).enumerate();
-        let same_origin = all.clone().filter(|(_, other)| other.map(origin) == ip.map(origin));
-        let loser = if same_origin.clone().count() > self.per_origin_max {
-            most_crowded(same_origin)
+        let same_subnet = all.clone().filter(|(_, other)| other.map(subnet) == ip.map(subnet));
+        let loser = if same_subnet.clone().count() > self.per_subnet_max {
+            most_crowded(same_subnet)
         } else if self.waiting.len() >= self.max {
             most_crowded(all)
         } else {
@@ -104,7 +99,6 @@ impl<O> LimitedHandshakes<O> {
         Self { inner, shared, pending }
     }
 
-    /// Returns whether `ip` is in the address book.
     fn is_known(&self, ip: IpAddr) -> bool {
         let book = self.shared.book();
         book.peers.values().flat_map(|peer| &peer.addrs).any(|addr| crowding::ip(addr) == Some(ip))

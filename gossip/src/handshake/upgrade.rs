@@ -1,7 +1,6 @@
-//! Runs our handshake, the *hello*, as a libp2p connection upgrade.
+//! Runs our handshake, the [`hello`], as a libp2p connection upgrade.
 //!
-//! The hello checks the peer's network and establishes whether the peer is a committee member. It
-//! runs after Noise has encrypted the connection and before Yamux multiplexes it, so members and
+//! It runs after Noise has encrypted the connection and before Yamux multiplexes it, so members and
 //! non-members can get different limits on Yamux streams and frames.
 
 use std::{future::Future, iter, pin::Pin, sync::Arc};
@@ -35,21 +34,15 @@ const MEMBER: Allowance = Allowance { per_second: 50_000, burst: 50_000, counts_
 /// counts as a dozen frames, and a response of 8 MiB takes about 60 window updates.
 const OTHER_PEER: Allowance = Allowance { per_second: 5_000, burst: 10_000, counts_data: true };
 
-/// The settings and state that all handshakes of a swarm share.
 #[derive(Debug)]
 pub(crate) struct Handshake {
-    /// Our network and wire versions.
     pub(crate) tag: NetworkTag,
-    /// Creates our proof of membership and verifies the proofs of peers.
     pub(crate) admission: Arc<dyn Admission>,
     pub(crate) shared: Arc<Shared>,
-    /// The Yamux settings for committee members.
     pub(crate) mux: yamux::Config,
-    /// The Yamux settings for non-members.
     pub(crate) mux_other: yamux::Config,
 }
 
-/// The upgrade of one connection.
 #[derive(Debug, Clone)]
 pub(crate) struct Hello {
     handshake: Arc<Handshake>,
@@ -58,16 +51,13 @@ pub(crate) struct Hello {
 }
 
 impl Hello {
-    /// Creates the upgrade for the connection to `peer` at the endpoint `point`.
     pub(crate) fn new(handshake: Arc<Handshake>, peer: &PeerId, point: &ConnectedPoint) -> Self {
         Self { handshake, peer: *peer, addr: point.get_remote_address().clone() }
     }
 
-    /// Performs the handshake on `io`. Returns the connection, wrapped in the frame rate limit for
-    /// this kind of peer, and the Yamux settings to use.
-    ///
-    /// The result is also recorded in `shared`, where the swarm's task collects it to admit the
-    /// connection or to report the refusal. An I/O error is only logged and counted.
+    /// Performs the handshake on `io`, and records the result in `shared`, where the swarm's task
+    /// collects it to admit the connection or to report the refusal. An I/O error is only logged
+    /// and counted.
     async fn run<C>(self, mut io: C) -> Result<(Guarded<C>, yamux::Config), HelloError>
     where
         C: AsyncRead + AsyncWrite + Unpin,
@@ -104,7 +94,6 @@ impl UpgradeInfo for Hello {
     }
 }
 
-/// An upgrade under way.
 type Upgrading<C> = Pin<Box<dyn Future<Output = Result<yamux::Muxer<C>, HelloError>> + Send>>;
 
 impl<C> InboundConnectionUpgrade<C> for Hello
@@ -115,7 +104,6 @@ where
     type Error = HelloError;
     type Future = Upgrading<Guarded<C>>;
 
-    /// Performs the handshake on an accepted connection, and then starts Yamux on it.
     fn upgrade_inbound(self, io: C, name: Self::Info) -> Self::Future {
         Box::pin(async move {
             let (io, mux) = self.run(io).await?;
@@ -132,7 +120,6 @@ where
     type Error = HelloError;
     type Future = Upgrading<Guarded<C>>;
 
-    /// Performs the handshake on a dialled connection, and then starts Yamux on it.
     fn upgrade_outbound(self, io: C, name: Self::Info) -> Self::Future {
         Box::pin(async move {
             let (io, mux) = self.run(io).await?;

@@ -1,7 +1,4 @@
 //! Sends and receives the one-way messages of one connection, within the connection's own task.
-//!
-//! Each side opens one long-lived stream and writes its messages to it. The handler reads the
-//! peer's stream, writes ours, and reopens ours when it fails.
 
 use std::{
     convert::Infallible,
@@ -28,15 +25,11 @@ use crate::outbox::Outbox;
 /// busy.
 const REOPEN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The libp2p connection handler for one-way messages.
 pub(crate) struct Handler {
-    /// The protocol name, limits and queues that all connections share.
     parts: Arc<Parts>,
     connection: ConnectionId,
     peer: PeerId,
-    /// The messages that wait to be sent to the peer.
     outbox: Arc<Outbox>,
-    /// The future that reads the peer's newest stream.
     receiving: Option<BoxFuture<'static, ()>>,
     /// The future that writes our stream and resolves when a new stream should be opened. It is
     /// `None` while the new stream is being opened.
@@ -44,7 +37,6 @@ pub(crate) struct Handler {
 }
 
 impl Handler {
-    /// Creates a handler that requests its outbound stream when it is first polled.
     pub(super) fn new(
         parts: Arc<Parts>,
         connection: ConnectionId,
@@ -58,7 +50,6 @@ impl Handler {
         Self { parts, connection, peer, outbox, receiving: None, sending }
     }
 
-    /// Returns a future that delivers the messages from the peer's `stream` until the stream fails.
     fn receive(&self, stream: Stream) -> BoxFuture<'static, ()> {
         let (parts, peer) = (Arc::clone(&self.parts), self.peer);
         Box::pin(async move {
@@ -97,8 +88,6 @@ impl ConnectionHandler for Handler {
         self.protocol()
     }
 
-    /// Drives both futures, and drops each when it completes. When `sending` completes, asks libp2p
-    /// for a new outbound stream.
     fn poll(
         &mut self,
         cx: &mut Context<'_>,
@@ -123,8 +112,6 @@ impl ConnectionHandler for Handler {
         match event {}
     }
 
-    /// Starts reading or writing a stream that has just opened. A new inbound stream replaces the
-    /// previous inbound stream. If our stream could not be opened, schedules another attempt.
     fn on_connection_event(
         &mut self,
         event: ConnectionEvent<'_, Self::InboundProtocol, Self::OutboundProtocol>,

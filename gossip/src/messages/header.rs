@@ -11,10 +11,8 @@ use std::{io, time::Duration};
 use crate::codec::checked_length;
 use crate::config::MESSAGE_BYTES_MAX;
 
-/// The header that precedes each message.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Header {
-    /// The number of bytes in the body.
     pub(super) length: usize,
     /// When the sender wrote the message, in milliseconds since it opened the stream. The value
     /// wraps around after 49 days.
@@ -24,24 +22,17 @@ pub(super) struct Header {
 impl Header {
     pub(super) const BYTES: usize = 8;
 
-    /// Creates the header for a body of `length` bytes that is written `stream_age` after the
-    /// stream was opened.
     pub(super) fn new(length: usize, stream_age: Duration) -> Self {
         let written_ms =
             u32::try_from(stream_age.as_millis() & u128::from(u32::MAX)).unwrap_or_default();
         Self { length, written_ms }
     }
 
-    /// Appends the header's bytes to `out`.
     pub(super) fn encode(self, out: &mut Vec<u8>) {
         out.extend_from_slice(&u32::try_from(self.length).unwrap_or(u32::MAX).to_le_bytes());
         out.extend_from_slice(&self.written_ms.to_le_bytes());
     }
 
-    /// Decodes a header and checks the length that it announces.
-    ///
-    /// # Errors
-    /// `InvalidData` if the length exceeds [`MESSAGE_BYTES_MAX`].
     pub(super) fn decode(bytes: [u8; Self::BYTES]) -> io::Result<Self> {
         let [a, b, c, d, written_ms @ ..] = bytes;
         let length = checked_length([a, b, c, d], MESSAGE_BYTES_MAX)?;

@@ -1,5 +1,4 @@
-//! Reads one-way messages from a peer's stream, and queues them for the *application*, the code
-//! that uses this crate.
+//! Reads one-way messages from a peer's stream, and queues them for the application.
 //!
 //! After a stall, the stream's buffers are full of old messages, which would delay new messages.
 //! The sender's application retransmits what it still needs, so the reader abandons such a stream,
@@ -62,10 +61,6 @@ impl Arrival {
     }
 }
 
-/// Reads one message and queues it for the application, waiting for room if necessary.
-///
-/// Returns the message's arrival, which is `previous` in the next call. Fails if the stream breaks,
-/// or if the message is too large or was stalled for longer than `backlog_age_max`.
 async fn receive_one(
     stream: &mut (impl AsyncRead + Unpin),
     previous: Arrival,

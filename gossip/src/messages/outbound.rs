@@ -1,5 +1,5 @@
-//! Sends one-way messages to a peer, by moving them from its *outbox*, the peer's send queue, to a
-//! stream that we have opened.
+//! Sends one-way messages to a peer, by moving them from its [`Outbox`] to a stream that we have
+//! opened.
 //!
 //! Dropping old messages is safe, because the protocol above retransmits what it still needs.
 
@@ -12,8 +12,6 @@ use super::header::Header;
 use crate::handle::{Shared, count};
 use crate::outbox::{Outbox, Writer};
 
-/// Sends the outbox's messages on a newly opened `stream`, after dropping those that are too old.
-/// Runs until the stream fails or the peer closes it, and returns the reason.
 pub(super) async fn send(
     stream: impl AsyncRead + AsyncWrite,
     connection: ConnectionId,
@@ -22,7 +20,6 @@ pub(super) async fn send(
 ) -> io::Error {
     let expired = &shared.counters.messages_expired;
     count(expired, outbox.expire(Instant::now(), shared.limits.backlog_age_max));
-    // Register this stream as the peer's newest, which is the only one that takes messages.
     let writer = outbox.writer(connection);
     let (mut incoming, outgoing) = stream.split();
     let mut byte = [0];
@@ -40,9 +37,6 @@ pub(super) async fn send(
     error
 }
 
-/// Writes messages to `stream` until a write fails. Each iteration waits until the outbox has
-/// messages and `writer` is the peer's newest stream. It then drops expired messages, and writes a
-/// group of the others, each with a header that has its length and the stream's age.
 async fn write(
     mut stream: impl AsyncWrite + Unpin,
     writer: &Writer<'_>,

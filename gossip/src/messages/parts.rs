@@ -29,7 +29,7 @@ impl ReadingBudget {
         Self(Arc::new(Semaphore::new(bytes_max.min(Semaphore::MAX_PERMITS))))
     }
 
-    /// Reserves `length` bytes of the budget, unless the body is small enough to need none.
+    /// Reserves `length` bytes, unless the body is small enough to need none.
     ///
     /// # Errors
     /// `OutOfMemory` if other bodies have used up the budget. This does not wait for the budget,
@@ -46,18 +46,12 @@ impl ReadingBudget {
     }
 }
 
-/// The parts of the swarm that every connection's message handler needs.
 #[derive(Debug, Clone)]
 pub(crate) struct Parts {
-    /// The libp2p name of the protocol for one-way messages.
     pub(crate) protocol: StreamProtocol,
-    /// The peers' send queues, the limits and the counters.
     pub(crate) shared: Arc<Shared>,
-    /// The queue into which received messages are put.
     pub(crate) inbox: Inbox,
-    /// The memory limit for large message bodies that are being read. All peers share it.
     pub(crate) reading: ReadingBudget,
-    /// The hooks that tell which [sender](Admission::sender_number) a peer counts as.
     pub(crate) admission: Arc<dyn Admission>,
     /// The additional budget that each sender has for itself, by the sender's number.
     pub(crate) sender_budgets: Arc<Mutex<HashMap<usize, ReadingBudget>>>,

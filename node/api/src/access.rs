@@ -1,5 +1,4 @@
-//! Who may see what on a *closed* network, which shows an object's state only to its owner. Each
-//! RPC method and each subscription topic declares its [`Audience`], and the server enforces it.
+//! Who may see what on a [closed](smt_types::Access) network.
 
 use crate::schema::Topic;
 

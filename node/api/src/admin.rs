@@ -14,7 +14,6 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// Name of the file in the state directory.
 pub const FILE: &str = "admin.toml";
-/// The maximum size of the file, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// Why the file cannot be used.

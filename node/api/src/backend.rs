@@ -1,5 +1,4 @@
-//! The interface between the RPC server and the node behind it. The node implements one async
-//! method for each row of the method table in `methods.rs`, and subscriptions.
+//! The interface between the RPC server and the node behind it.
 
 use crate::error::RpcError;
 use crate::for_each_method;
@@ -21,14 +20,14 @@ pub struct Health {
 }
 
 /// The facts about the network, the node and the time against which an endpoint checks logins and
-/// wills. A *will* is a signed operation that the node submits when its client's connection ends.
+/// [wills](crate::schema::Will).
 #[derive(Clone, Copy, Debug)]
 pub struct Realm {
     /// The network's number.
     pub network: NetworkId,
     /// The network's genesis hash.
     pub genesis_hash: Digest,
-    /// Whether the network is closed, which means that only an object's owner may see its state.
+    /// Whether the network is [closed](smt_types::Access).
     pub is_closed: bool,
     /// A value that distinguishes this node from all others.
     pub node: [u8; 32],
@@ -43,7 +42,6 @@ pub struct Realm {
     pub shard_time_us: u64,
 }
 
-/// Generates the `Backend` trait from the rows of the method table.
 macro_rules! backend_trait {
     (
         backend {

@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 /// accepts has 1,024 items.
 const VALUES_MAX: usize = 4_096;
 
-/// The maximum length of a string that is not hex, in bytes.
 const TEXT_BYTES_MAX: usize = 4_096;
 
 /// The parameter with the arguments of an object's method.
@@ -98,7 +97,6 @@ fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
     ))
 }
 
-/// Parses `params` as a JSON object. Null counts as an empty object.
 fn parse_object(params: &str) -> Result<Value, RpcError> {
     let malformed = |error| {
         RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"))
@@ -130,15 +128,14 @@ pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError
         Err(error) => error.into_inner().to_string(),
     };
     // Find the invalid parameter by decoding each parameter alone. Decoding can then fail for a
-    // valid parameter too, because the other parameters are missing. Ignore such errors. They can
-    // be recognised because they have no path to a field. `names` lists the fields of `P`.
+    // valid parameter too, because the others are missing, but such an error has no path to a
+    // field.
     let culprit = names::<P>().iter().find_map(|name| {
         let alone = Value::from_iter([(*name, named.get_mut(name)?.take())]);
         let error = decode(&alone).err().filter(|error| error.path().iter().next().is_some())?;
         Some((format!("{name}: "), error.into_inner().to_string()))
     });
     let (field, text) = culprit.unwrap_or((String::new(), text));
-    // The decoders of hex values mark their errors with the prefix `BAD_ENCODING`.
     Err(match text.strip_prefix(BAD_ENCODING) {
         Some(text) => RpcError::new(ErrorKind::BadEncoding, format!("{field}{text}")),
         None => RpcError::new(ErrorKind::InvalidParams, format!("{field}{text}")),

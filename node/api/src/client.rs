@@ -1,5 +1,4 @@
-//! A typed, blocking JSON-RPC client that calls one node over HTTP. The node operators' commands
-//! and the tests use it.
+//! A typed, blocking JSON-RPC client that calls one node over HTTP.
 //!
 //! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or
 //! from an authority in the file that the environment variable `SSL_CERT_FILE` names.
@@ -26,7 +25,6 @@ use ureq::tls::{RootCerts, TlsConfig};
 
 /// Maximum length of a reply in bytes, somewhat more than a server sends.
 const REPLY_BYTES_MAX: u64 = 16 << 20;
-/// Time limit for connecting.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Extra time for a reply, beyond the time that the request asks the server to wait.
 const TIMEOUT_MARGIN: Duration = Duration::from_secs(10);
@@ -116,13 +114,10 @@ pub struct Client {
     /// The value of the `Authorization` header: the URL's password, or the token for `admin_*`
     /// methods.
     authorization: Option<String>,
-    /// The id of the next JSON-RPC request.
     next_id: Arc<AtomicU64>,
-    /// Set once the client has logged in.
     user: OnceLock<Arc<User>>,
 }
 
-/// The key with which the client has logged in, and its current login.
 struct User {
     key: SecretKey,
     genesis_hash: Digest,
@@ -298,9 +293,8 @@ impl Client {
         }
     }
 
-    /// Sends one JSON-RPC request and returns its result. The time limit is the request's
-    /// `timeout_ms`, which is how long the server may wait before it answers, plus
-    /// `TIMEOUT_MARGIN`.
+    /// The time limit is the request's `timeout_ms`, which is how long the server may wait before
+    /// it answers, plus `TIMEOUT_MARGIN`.
     fn send(
         &self,
         method: &'static str,

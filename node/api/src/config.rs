@@ -1,4 +1,4 @@
-//! The settings of a JSON-RPC endpoint, most of which are limits. Each limit has a test.
+//! The settings of a JSON-RPC endpoint, most of which are limits.
 //!
 //! The comments on the fields are published in the book's reference of settings.
 

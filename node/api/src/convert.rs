@@ -44,8 +44,7 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
     })
 }
 
-/// Decodes the replicas' signatures of a snapshot header, without verifying them. Each replica
-/// signs twice: with ed25519, and on the BabyJubJub curve (`jub`) for the circuits.
+/// Decodes the replicas' signatures of a snapshot header, without verifying them.
 ///
 /// # Errors
 /// [`DecodeError`] for a signature that does not have 64 bytes.
@@ -122,7 +121,6 @@ pub fn address(text: &AddressText, hrp: Hrp) -> Result<Address, RpcError> {
     match Address::parse(&text.0) {
         Ok((found, address)) if found == hrp => Ok(address),
         Ok((found, _)) => Err(wrong_prefix(found.as_str())),
-        // The prefix is not that of any kind of network.
         Err(error @ AddressError::Prefix) => {
             Err(RpcError::new(ErrorKind::WrongPrefix, error.to_string())
                 .with("prefix", hrp.as_str()))

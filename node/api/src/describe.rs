@@ -1,5 +1,4 @@
-//! Generates and inspects the JSON schemas of RPC requests and replies. `rpc.discover` publishes
-//! the schemas, and the book's RPC reference takes its examples and type names from them.
+//! Generates and inspects the JSON schemas of RPC requests and replies.
 //!
 //! Structs and enums derive [`JsonSchema`], which takes its descriptions from their doc comments.
 //! The basic types in [`wire`](crate::wire) have hand-written schemas. In such a schema, `title` is
@@ -51,9 +50,7 @@ pub(crate) fn generator() -> SchemaGenerator {
         .into_generator()
 }
 
-/// Converts a derived schema to the form that `rpc.discover` publishes. It joins the lines of each
-/// description, adds the maximum of each `u32`, forbids null in optional fields, and removes the
-/// top-level `additionalProperties`.
+/// Converts a derived schema to the form that `rpc.discover` publishes.
 pub(crate) fn tidy(mut schema: Value) -> Value {
     let mut transform = RecursiveTransform(|schema: &mut Schema| {
         let required: Vec<String> =
@@ -79,8 +76,7 @@ pub(crate) fn tidy(mut schema: Value) -> Value {
     schema
 }
 
-/// Removes null from the schema of an optional field. A field without a value is left out, so it is
-/// never null.
+/// An optional field without a value is left out, so its schema must not allow null.
 fn forbid_null(field: &mut Map<String, Value>) {
     // The derived schema of `Option<T>` has either `"anyOf": [T, null]` or `"type": [T, "null"]`.
     // In both cases, keep only `T`.
@@ -129,9 +125,7 @@ pub fn label(schema: &Value) -> String {
     if schema.get("type").is_some_and(Value::is_array) { format!("{name} or null") } else { name }
 }
 
-/// Builds an example value that matches `schema`. It prefers the schema's own example, picks the
-/// first of several alternatives, and otherwise uses a placeholder of the right type. `types` has
-/// the named schemas that a `$ref` can point to.
+/// Builds an example value that matches `schema`, whose `$ref`s point into `types`.
 fn example(schema: &Value, types: &Map<String, Value>) -> Value {
     let first = |key| schema.get(key)?.get(0);
     if let Some(value) = first("examples").or(schema.get("const")) {
@@ -160,7 +154,6 @@ pub(crate) fn names<T: DeserializeOwned>() -> NameList {
     T::deserialize(Names(&[])).err().map_or(&[], |names| names.0)
 }
 
-/// The names of a struct's fields or an enum's variants.
 type NameList = &'static [&'static str];
 
 /// A deserializer that exists only to capture field or variant names. It fails at once, and is its

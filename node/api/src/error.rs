@@ -243,7 +243,7 @@ kinds! {
 }
 
 impl ErrorKind {
-    /// Returns whether the error is *final*: no payment with these terms can ever happen. Any other
+    /// Returns whether the error is final: no payment with these terms can ever happen. Any other
     /// error settles nothing, because somebody may hold a signed attempt and submit it later.
     #[must_use]
     pub const fn is_final(self) -> bool {
@@ -262,7 +262,6 @@ impl fmt::Display for ErrorKind {
 /// middle of a longer message is cut out.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 10;
 
-/// Cuts the middle out of a message that exceeds `MESSAGE_BYTES_MAX`.
 fn shortened(message: String) -> String {
     const ELLIPSIS: &str = " … ";
     const KEPT: usize = (MESSAGE_BYTES_MAX - ELLIPSIS.len()) / 2;
@@ -328,7 +327,6 @@ impl RpcError {
     }
 }
 
-/// The JSON form of an `RpcError`.
 #[derive(Serialize, Deserialize)]
 struct Wire {
     code: i32,
@@ -336,7 +334,6 @@ struct Wire {
     data: Option<WireData>,
 }
 
-/// The `data` field of an error's JSON form.
 #[derive(Serialize, Deserialize)]
 struct WireData {
     kind: String,
@@ -374,8 +371,8 @@ impl Serialize for RpcError {
 }
 
 impl<'de> Deserialize<'de> for RpcError {
-    /// Decodes an error. A kind that this release does not know becomes `internal`, with its name
-    /// in `details.kind`. The message and `retryable` are kept.
+    /// A kind that this release does not know becomes `internal`, with its name in `details.kind`.
+    /// The message and `retryable` are kept.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let wire = Wire::deserialize(deserializer)?;
         let data = wire
@@ -401,7 +398,6 @@ impl JsonSchema for RpcError {
         "Error".into()
     }
 
-    /// Returns the schema of `Wire`, because errors are serialised in that form.
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let words: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.word()).collect();
         let example = RpcError::new(ErrorKind::NotYet, "the payment is certified, not yet final");

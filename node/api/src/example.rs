@@ -1,5 +1,5 @@
 //! Builds the sample payment, receipt, genesis and proofs whose bytes `docs/reference/formats.md`
-//! shows as a worked example. Tests use them too.
+//! shows as a worked example.
 //!
 //! All keys come from fixed seeds, so the bytes are reproducible. They are computed by the same
 //! code that the node runs, so the document matches the real formats.
@@ -78,7 +78,6 @@ pub fn signed_operation() -> SignedOperation {
     .sign(&payer())
 }
 
-/// Returns the payee's address, as text.
 pub(crate) fn address() -> String {
     signed_payment().payment.payee.to_bech32(Hrp::Dev)
 }
@@ -86,8 +85,6 @@ pub(crate) fn address() -> String {
 /// Returns a committee of three in the only shard of its network.
 #[must_use]
 pub fn committee() -> Committee {
-    // `prove` returns both public keys with their proofs of possession. `assume_possessed` then
-    // builds the committee without verifying those proofs.
     let keys = replicas().map(|(_, ed25519)| {
         ReplicaKeys::prove(&ed25519, &JubSecretKey::from_seed(*ed25519.seed()))
     });
@@ -95,14 +92,12 @@ pub fn committee() -> Committee {
         .expect("three replicas with different seeds are a committee")
 }
 
-/// Returns the index and the secret key of each replica in the example committee.
 fn replicas() -> impl Iterator<Item = (ReplicaIndex, SecretKey)> {
     (0..3u8).map(|i| (ReplicaIndex(i), SecretKey::from_seed([REPLICA_SEED.saturating_add(i); 32])))
 }
 
 /// Returns a receipt of the example payment. The payment is the first of two in its batch, and
-/// replicas 0 and 2 have applied it. Their applied records name the *open epochs* 4 and 5. A
-/// replica's open epoch is the first epoch for which it has not yet sent its report.
+/// replicas 0 and 2 have applied it. Their applied records name the open epochs 4 and 5.
 #[must_use]
 pub fn receipt() -> Receipt {
     let committee = committee();
@@ -162,7 +157,6 @@ pub fn genesis() -> (Genesis, GenesisState) {
     accounts.sort_unstable_by_key(|(address, _)| *address);
     let genesis = Genesis {
         network: NETWORK,
-        // A network for real money, without recursive proofs.
         purpose: Purpose::Value,
         level: 1,
         epoch_ms: 1_000,
@@ -220,20 +214,17 @@ pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
 pub fn seq_proofs() -> (StateParts, SeqProof, SeqProof) {
     let paid = signed_payment().payment;
     let (first, second) = (paid.slot(), Slot { seq: Seq(1), ..paid.slot() });
-    // A *fate* records how a cut has used a slot.
     let fates = [
         Entry { slot: first, fate: Fate::Payment(paid.id()) },
         Entry { slot: second, fate: Fate::Void },
     ];
     let mut log = HistoryLog::new();
     let epochs = [&[][..], &fates, &[]].into_iter().zip(1..).map(|(entries, epoch)| {
-        // Build the trie of this epoch's fates, and append its digest to the history.
         let transactions = Transactions::new(Epoch(epoch), entries).expect("each slot comes once");
         log.append(&transactions.entry().0).expect("three entries fit a history");
         transactions
     });
     let transactions = epochs.collect::<Vec<_>>().swap_remove(1);
-    // `commitment` is the digest by which a shard's state commits to its history.
     let parts = StateParts { history: commitment(log.history()), ..account_proofs().0 };
     let proof = |slot: &Slot| SeqProof {
         parts,

@@ -9,7 +9,7 @@
 //! | [`schema`], [`wire`], [`describe`] | requests and replies, their basic types, and their JSON schemas |
 //! | [`error`] | the table of error kinds |
 //! | [`methods`], [`backend`] | the methods, and the trait by which a node implements them |
-//! | [`access`] | who may see what on a closed network, which shows an object's state only to its owner |
+//! | [`access`] | who may see what on a closed network |
 //! | [`subscription`] | the queue of a subscription |
 //! | `stage` | the stages through which a payment passes |
 //! | [`check`], [`convert`] | check requests and convert them to the network's types |

@@ -15,9 +15,7 @@
 //! The second and third tiers are counted per address, so a client cannot get more of them by
 //! opening more connections. A request that does not fit is refused, and never waits for memory.
 //!
-//! `Memory` tracks the whole endpoint. Each connection has a `Share`, through which it makes
-//! reservations (`Charge`). In this file, an *address* is an IP address (with IPv6, a /64), and a
-//! *network* is an IP prefix.
+//! In this file, an address is an IP address (with IPv6, a /64), and a network is an IP prefix.
 
 use crate::error::{ErrorKind, RpcError};
 use ipnet::IpNet;
@@ -36,7 +34,6 @@ pub const CALL_BYTES: usize = 4 << 10;
 /// (2, 3) lets a /56 hold two parts plus a third of the free common memory.
 const LIMITS: [(usize, usize); 3] = [(1, 4), (2, 3), (4, 2)];
 
-/// The next connection number, which is unique across all `Memory` instances.
 static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 
 /// The maximum number of parts. With more, a part would be too small for an ordinary reply.
@@ -46,15 +43,12 @@ const PARTS_MAX: usize = 256;
 #[derive(Debug)]
 pub struct Memory {
     used: Mutex<Used>,
-    /// The size of all three tiers together, in bytes.
     max: usize,
     /// The bytes that each connection may use, whatever others use.
     guaranteed: usize,
-    /// The size of one client's part, in bytes.
     part: usize,
 }
 
-/// The bytes that are currently reserved, by tier and by client.
 #[derive(Debug, Default)]
 struct Used {
     guaranteed: usize,
@@ -76,7 +70,7 @@ enum Client {
     Known(u64),
 }
 
-/// The handle through which one connection reserves memory.
+/// A *share* is the handle through which one connection reserves memory.
 #[derive(Clone, Debug)]
 pub struct Share {
     connection: Arc<Connection>,
@@ -85,7 +79,6 @@ pub struct Share {
     clients: Arc<[Client]>,
 }
 
-/// The state that all `Share`s of one connection have in common.
 #[derive(Debug)]
 struct Connection {
     memory: Arc<Memory>,
@@ -94,13 +87,11 @@ struct Connection {
     guaranteed: AtomicUsize,
 }
 
-/// A reservation of memory, which is released when it is dropped.
+/// A *charge* is a reservation of memory, which is released when it is dropped.
 #[derive(Debug)]
 pub struct Charge {
     share: Share,
-    /// The reserved bytes that come from the connection's guarantee.
     guaranteed: usize,
-    /// The reserved bytes beyond the guarantee, which come from the second and third tiers.
     beyond: usize,
 }
 

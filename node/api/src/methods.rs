@@ -1,8 +1,4 @@
-//! The table of all JSON-RPC methods, with one *row* per method. A row gives the method's name, its
-//! request and reply types, who may call it, its cost and its errors.
-//!
-//! The table is the macro `for_each_method!`. The `Backend` trait that the node implements, the
-//! server's dispatcher, the typed client and the book's reference are all generated from it.
+//! The table of all JSON-RPC methods, which is the macro `for_each_method!`.
 //!
 //! `ARCHITECTURE.md` has the recipe for a new method.
 
@@ -95,9 +91,9 @@ pub trait MethodDef {
     type Reply: JsonSchema + Serialize + DeserializeOwned + Send;
 }
 
-/// One method's row in the table, from which the documentation and the rate limit are derived.
+/// A method as the table declares it, from which the documentation and the rate limit are derived.
 #[derive(Clone, Copy, Debug)]
-pub struct MethodRow {
+pub struct MethodSpec {
     /// The method's name in requests.
     pub name: &'static str,
     /// A description of what the method does.
@@ -111,8 +107,7 @@ pub struct MethodRow {
     pub is_verified_by_client: bool,
     /// Who may call the method.
     pub permission: Permission,
-    /// Who gets the method's answer on a closed network, which shows an object's state only to its
-    /// owner.
+    /// Who gets the method's answer on a closed network.
     pub audience: Audience,
     /// Cost of a call, in units of the rate limit.
     pub cost: u32,
@@ -123,14 +118,14 @@ pub struct MethodRow {
     /// The errors that the method can return in addition to [`COMMON_ERRORS`].
     pub errors: &'static [ErrorKind],
     /// The request type.
-    pub params: TypeRow,
+    pub params: TypeSpec,
     /// The reply type.
-    pub reply: TypeRow,
+    pub reply: TypeSpec,
 }
 
 /// Describes the request or reply type of a method.
 #[derive(Clone, Copy, Debug)]
-pub struct TypeRow {
+pub struct TypeSpec {
     /// Returns the type's JSON schema, and adds the named types that it uses to the generator.
     pub schema: fn(&mut SchemaGenerator) -> Schema,
     /// Returns an example value of the type.
@@ -139,10 +134,9 @@ pub struct TypeRow {
     pub fields: fn() -> &'static [&'static str],
 }
 
-impl TypeRow {
-    /// Returns the description of the type `T`.
-    const fn of<T: JsonSchema + DeserializeOwned>() -> TypeRow {
-        TypeRow {
+impl TypeSpec {
+    const fn of<T: JsonSchema + DeserializeOwned>() -> TypeSpec {
+        TypeSpec {
             schema: SchemaGenerator::subschema_for::<T>,
             example: T::example,
             fields: names::<T>,
@@ -171,7 +165,6 @@ pub const COMMON_ERRORS: &[ErrorKind] = &[
     Internal,
 ];
 
-/// Errors of submitted payments.
 const PAYMENT_ERRORS: &[ErrorKind] = &[
     WrongNetwork,
     Ended,
@@ -194,7 +187,6 @@ const PAYMENT_ERRORS: &[ErrorKind] = &[
     SlotVoid,
 ];
 
-/// Errors of queries about accounts.
 const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, ShardUnavailable];
 
 /// The method table. This macro passes all rows to the macro `$callback`. The methods that the
@@ -203,7 +195,7 @@ const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, 
 /// A `backend` row begins with the method's name, its `MethodDef` type, its function in `Backend`,
 /// its routing (see below), its `Forwarding` and its `Needs`. Then comes `request => reply`. The
 /// rest are the fields `permission`, `audience`, `cost`, `cost_per_item`, `errors` and `summary` of
-/// `MethodRow`. A `server` row lacks the third to sixth columns, and has `websocket_only` in place
+/// `MethodSpec`. A `server` row lacks the third to sixth columns, and has `websocket_only` in place
 /// of `cost_per_item`. `as Verified` after a reply sets `is_verified_by_client`.
 ///
 /// The routing column specifies which shard a request is about, and which nodes can answer it:
@@ -585,7 +577,6 @@ macro_rules! for_each_method {
     };
 }
 
-/// Returns whether a row has `as Verified` after its reply.
 macro_rules! is_verified {
     () => {
         false
@@ -595,7 +586,6 @@ macro_rules! is_verified {
     };
 }
 
-/// Generates a `MethodDef` type for each row of the table, the list `METHODS`, and `decodes`.
 macro_rules! define {
     (
         backend {
@@ -634,8 +624,8 @@ macro_rules! define {
         )*
 
         /// All methods, in the order in which the documentation lists them.
-        pub static METHODS: &[MethodRow] = &[
-            $(MethodRow {
+        pub static METHODS: &[MethodSpec] = &[
+            $(MethodSpec {
                 name: $name,
                 summary: $summary,
                 forwarding: Forwarding::$forwarding,
@@ -647,10 +637,10 @@ macro_rules! define {
                 cost_per_item: $per_item,
                 websocket_only: false,
                 errors: $errors,
-                params: TypeRow::of::<$params>(),
-                reply: TypeRow::of::<$reply>(),
+                params: TypeSpec::of::<$params>(),
+                reply: TypeSpec::of::<$reply>(),
             },)*
-            $(MethodRow {
+            $(MethodSpec {
                 name: $sname,
                 summary: $ssummary,
                 forwarding: Forwarding::Never,
@@ -662,8 +652,8 @@ macro_rules! define {
                 cost_per_item: None,
                 websocket_only: $websocket,
                 errors: $serrors,
-                params: TypeRow::of::<$sparams>(),
-                reply: TypeRow::of::<$sreply>(),
+                params: TypeSpec::of::<$sparams>(),
+                reply: TypeSpec::of::<$sreply>(),
             },)*
         ];
 
@@ -683,13 +673,13 @@ macro_rules! define {
 }
 for_each_method!(define);
 
-/// Returns the row of the method called `name`.
+/// Returns the spec of the method called `name`.
 #[must_use]
-pub fn find(name: &str) -> Option<&'static MethodRow> {
-    METHODS.iter().find(|row| row.name == name)
+pub fn find(name: &str) -> Option<&'static MethodSpec> {
+    METHODS.iter().find(|spec| spec.name == name)
 }
 
-impl MethodRow {
+impl MethodSpec {
     /// Converts the JSON text of positional parameters to that of named ones, so that pricing and
     /// decoding know only one form. `null` leaves a parameter out. Any text but an array is
     /// returned as it is.
@@ -726,10 +716,8 @@ impl MethodRow {
     }
 }
 
-/// Counts the items of the array `field` in the JSON object `params`, without decoding them.
-/// Returns 0 if there is no such array.
+/// Counts the items of the array `field`, if any, without decoding them.
 fn count_items(params: &str, field: &str) -> u32 {
-    /// The length of a JSON array. Deserialising it skips over the items.
     struct Count(u32);
     impl<'de> Deserialize<'de> for Count {
         fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -763,21 +751,21 @@ mod tests {
 
     #[test]
     fn names_are_unique_and_found() {
-        let names: BTreeSet<_> = METHODS.iter().map(|row| row.name).collect();
+        let names: BTreeSet<_> = METHODS.iter().map(|spec| spec.name).collect();
         assert_eq!(names.len(), METHODS.len());
-        for row in METHODS {
-            assert_eq!(find(row.name).unwrap().summary, row.summary);
+        for spec in METHODS {
+            assert_eq!(find(spec.name).unwrap().summary, spec.summary);
         }
         assert!(find("smt_nothing").is_none());
     }
 
     #[test]
     fn every_example_decodes_as_its_type() {
-        for row in METHODS {
+        for spec in METHODS {
             assert!(
-                decodes(row.name, &(row.params.example)(), &(row.reply.example)()),
+                decodes(spec.name, &(spec.params.example)(), &(spec.reply.example)()),
                 "{}",
-                row.name
+                spec.name
             );
         }
     }
@@ -785,31 +773,31 @@ mod tests {
     #[test]
     fn every_error_kind_is_reachable_from_some_method() {
         let mut seen: BTreeSet<_> = COMMON_ERRORS.iter().copied().collect();
-        seen.extend(METHODS.iter().flat_map(|row| row.errors.iter().copied()));
+        seen.extend(METHODS.iter().flat_map(|spec| spec.errors.iter().copied()));
         let all: BTreeSet<_> = ErrorKind::ALL.iter().copied().collect();
         assert_eq!(seen, all);
     }
 
     #[test]
     fn many_payments_cost_as_many_calls() {
-        let row = find("smt_submitTransactions").unwrap();
-        assert_eq!(row.cost_of(r#"{"payments": ["00", "01", "02"]}"#), 30);
-        assert_eq!(row.cost_of(r#"{"payments": "x"}"#), 10);
-        assert_eq!(row.cost_of("[]"), 10);
+        let spec = find("smt_submitTransactions").unwrap();
+        assert_eq!(spec.cost_of(r#"{"payments": ["00", "01", "02"]}"#), 30);
+        assert_eq!(spec.cost_of(r#"{"payments": "x"}"#), 10);
+        assert_eq!(spec.cost_of("[]"), 10);
     }
 
     #[test]
     fn every_method_takes_its_parameters_by_position() {
-        for row in METHODS {
-            let example = (row.params.example)();
+        for spec in METHODS {
+            let example = (spec.params.example)();
             let mut values =
-                Vec::from_iter((row.params.fields)().iter().map(|name| example.get(name)));
+                Vec::from_iter((spec.params.fields)().iter().map(|name| example.get(name)));
             let text = serde_json::to_string(&values).unwrap();
-            assert_eq!(row.by_name(&text).unwrap().parse::<Value>().unwrap(), example);
+            assert_eq!(spec.by_name(&text).unwrap().parse::<Value>().unwrap(), example);
             values.push(None);
-            assert!(row.by_name(&serde_json::to_string(&values).unwrap()).is_err());
+            assert!(spec.by_name(&serde_json::to_string(&values).unwrap()).is_err());
         }
-        let row = find("smt_submitTransaction").unwrap();
-        assert_eq!(row.by_name(r#"["00",null,7]"#).unwrap(), r#"{"payment":"00","timeout_ms":7}"#);
+        let spec = find("smt_submitTransaction").unwrap();
+        assert_eq!(spec.by_name(r#"["00",null,7]"#).unwrap(), r#"{"payment":"00","timeout_ms":7}"#);
     }
 }

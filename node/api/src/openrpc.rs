@@ -3,7 +3,7 @@
 
 use crate::check::{ARGUMENTS, ARGUMENTS_ALIAS};
 use crate::describe::{self, referenced, required, tidy};
-use crate::methods::{COMMON_ERRORS, Discover, METHODS, MethodDef as _, MethodRow};
+use crate::methods::{COMMON_ERRORS, Discover, METHODS, MethodDef as _, MethodSpec};
 use crate::schema::{Notification, OPENRPC_VERSION};
 use schemars::SchemaGenerator;
 use serde_json::{Value, json};
@@ -16,11 +16,10 @@ pub const API_VERSION: &str = "1.0.0";
 #[must_use]
 pub fn document() -> Value {
     let mut generator = describe::generator();
-    let methods: Vec<Value> = METHODS.iter().map(|row| method(row, &mut generator)).collect();
+    let methods: Vec<Value> = METHODS.iter().map(|spec| method(spec, &mut generator)).collect();
     // Add the schema of subscriptions' notifications explicitly, because no method refers to it.
     generator.subschema_for::<Notification>();
-    // The argument `false` skips the generator's own transforms. `tidy` converts each derived
-    // schema to the published form, in which, for example, optional fields are never null.
+    // The argument `false` skips the generator's own transforms.
     let schemas: Value = generator
         .take_definitions(false)
         .into_iter()
@@ -79,14 +78,11 @@ fn for_generators(mut document: Value) -> Value {
     document
 }
 
-/// Describes the method in one `row` of the method table in OpenRPC form, and adds the named types
-/// that it uses to `generator`.
-fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
+fn method(spec: &MethodSpec, generator: &mut SchemaGenerator) -> Value {
     // A request's schema is a `$ref` to a named type. Look that type up, because OpenRPC lists each
-    // of its fields as a separate parameter. `tidy` converts a derived schema to the published
-    // form.
+    // of its fields as a separate parameter.
     let (request, reply) =
-        ((row.params.schema)(generator).to_value(), (row.reply.schema)(generator).to_value());
+        ((spec.params.schema)(generator).to_value(), (spec.reply.schema)(generator).to_value());
     let request = referenced(&request).and_then(|name| generator.definitions().get(name));
     let request = request.cloned().map(tidy).unwrap_or_default();
     let param = |name: &&str| {
@@ -99,8 +95,8 @@ fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
             "schema": schema
         })
     };
-    let params: Vec<Value> = (row.params.fields)().iter().map(param).collect();
-    let errors: Vec<Value> = row
+    let params: Vec<Value> = (spec.params.fields)().iter().map(param).collect();
+    let errors: Vec<Value> = spec
         .errors
         .iter()
         .chain(COMMON_ERRORS)
@@ -113,16 +109,16 @@ fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
         })
         .collect();
     json!({
-        "name": row.name,
-        "summary": row.summary,
+        "name": spec.name,
+        "summary": spec.summary,
         "paramStructure": "either",
         "params": params,
         "result": { "name": describe::label(&reply), "schema": reply },
         "errors": errors,
-        "x-permission": row.permission.word(),
-        "x-audience": row.audience.word(),
-        "x-cost": row.cost,
-        "x-websocket-only": row.websocket_only,
+        "x-permission": spec.permission.word(),
+        "x-audience": spec.audience.word(),
+        "x-cost": spec.cost,
+        "x-websocket-only": spec.websocket_only,
     })
 }
 

@@ -5,10 +5,6 @@
 //! server.
 //!
 //! 64-bit numbers are decimal strings ([`Decimal`]), bytes are hex ([`HexBytes`], [`Hex32`]).
-//!
-//! *Canonical* bytes are a record's one valid binary encoding, which is what gets hashed and
-//! signed. Amounts are in *base units*, the smallest unit of money. An address's *home shard* is
-//! the shard that holds its account. A *closed* network shows an object's state only to its owner.
 
 mod activity;
 mod admin;
@@ -197,8 +193,6 @@ macro_rules! display_as_in_json {
     )*};
 }
 display_as_in_json!(Direction, Origin, Readiness, Stage, Topic, WaitFor);
-
-// ---- payments ----
 
 /// Default of `timeout_ms`, milliseconds.
 pub const TIMEOUT_MS_DEFAULT: u32 = 5_000;
@@ -400,8 +394,6 @@ pub struct ReceiptReply {
     pub receipt: HexBytes,
 }
 
-// ---- accounts ----
-
 /// A request about one account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -539,8 +531,6 @@ pub struct History {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_epoch: Option<Decimal<u64>>,
 }
-
-// ---- snapshots, proofs, cuts ----
 
 /// A replica's signatures of a header. Both must be valid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -709,8 +699,6 @@ pub struct GlobalCut {
     /// The three triangles or shards that make up this cut. Empty in a network of one shard.
     pub parts: Vec<Part>,
 }
-
-// ---- the network and the node ----
 
 /// Evidence that a replica has signed what no honest replica signs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -960,8 +948,6 @@ pub struct GenesisReply {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Empty {}
-
-// ---- subscriptions ----
 
 /// Request of `smt_subscribe`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,9 +1,8 @@
 //! The queue between the producer of a subscription's events and the connection that sends them to
 //! the client.
 //!
-//! Ordinary events are queued in order. A subscription that watches a *getter* (an object's
-//! read-only method) is different: only the newest answer is kept, and all subscriptions to that
-//! getter share one copy of it.
+//! Ordinary events are queued in order. A subscription that watches a getter is different: only the
+//! newest answer is kept, and all subscriptions to that getter share one copy of it.
 
 use crate::error::RpcError;
 use crate::memory::{Charge, Share};
@@ -84,36 +83,27 @@ pub struct EventSink(Arc<Sender>);
 #[derive(Debug)]
 pub struct EventSource(Arc<Queue>);
 
-/// The state that all clones of an `EventSink` share. When the last clone is dropped, the
-/// subscription ends.
+/// When the last clone of an `EventSink` is dropped, the subscription ends.
 #[derive(Debug)]
 struct Sender {
     queue: Arc<Queue>,
-    /// The connection's memory allowance, to which queued events are charged.
     memory: Share,
 }
 
-/// The queue of one subscription, shared by its sending and receiving ends.
 #[derive(Debug)]
 struct Queue {
     state: Mutex<State>,
-    /// The maximum number of queued events.
     capacity: usize,
     outlet: Outlet,
     /// Signals that a full queue has room again, or has ended.
     senders: Notify,
 }
 
-/// The mutable contents of a `Queue`.
 #[derive(Debug, Default)]
 struct State {
-    /// The unsent events, oldest first, each with the memory reserved for it.
     events: VecDeque<(Event, Charge)>,
-    /// The getter's newest unsent answer, with the ordinal of the last operation that it reflects.
     answer: Option<(u64, Arc<Version>)>,
-    /// The reason why the subscription has ended, or `None` while it is open.
     end: Option<&'static str>,
-    /// Wakes the connection's task, if that task has found the queue empty.
     receiver: Option<Waker>,
 }
 
@@ -150,7 +140,6 @@ impl Queue {
         self.update(|state| (state.end, state.answer) = (Some(reason), None));
     }
 
-    /// Waits until the state satisfies `condition`.
     async fn wait_until(&self, condition: impl Fn(&State) -> bool) {
         loop {
             let changed = self.senders.notified();

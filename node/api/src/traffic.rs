@@ -1,8 +1,7 @@
-//! Counts an RPC endpoint's calls by method and its errors by kind. The server publishes the counts
-//! at `/metrics`.
+//! Counts an RPC endpoint's calls by method and its errors by kind.
 
 use crate::error::ErrorKind;
-use crate::methods::{METHODS, MethodRow};
+use crate::methods::{METHODS, MethodSpec};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The values of the endpoint's counters and gauges at one moment.
@@ -37,9 +36,9 @@ impl Default for Traffic {
 }
 
 impl Traffic {
-    /// Counts a call of the method that `row`, an element of `METHODS`, describes.
-    pub fn called(&self, row: &'static MethodRow) {
-        increment(&self.calls, METHODS.iter().position(|other| std::ptr::eq(other, row)));
+    /// Counts a call of `spec`, which must be an element of `METHODS`.
+    pub fn called(&self, spec: &'static MethodSpec) {
+        increment(&self.calls, METHODS.iter().position(|other| std::ptr::eq(other, spec)));
     }
 
     /// Counts an error.
@@ -49,7 +48,7 @@ impl Traffic {
 
     /// Returns the name and the call count of each method that has been called.
     pub fn calls(&self) -> Vec<(&'static str, u64)> {
-        nonzero_counts(METHODS.iter().map(|row| row.name), &self.calls)
+        nonzero_counts(METHODS.iter().map(|spec| spec.name), &self.calls)
     }
 
     /// Returns the name and the count of each kind of error that has occurred.
@@ -58,14 +57,12 @@ impl Traffic {
     }
 }
 
-/// Increments the counter at `index`, if there is such a counter.
 fn increment(counters: &[AtomicU64], index: Option<usize>) {
     if let Some(counter) = index.and_then(|index| counters.get(index)) {
         counter.fetch_add(1, Ordering::Relaxed);
     }
 }
 
-/// Pairs each name with the value of its counter, and leaves out the counters that are 0.
 fn nonzero_counts(
     names: impl Iterator<Item = &'static str>,
     counters: &[AtomicU64],

@@ -1,14 +1,11 @@
 //! Converts the arguments and return values of objects' methods between CBOR, which programs use,
-//! and JSON, which users type and read. The `smt-node object` commands use it.
+//! and JSON, which users type and read.
 //!
-//! The object's interface description gives the `Type` of each value, which guides the conversion.
-//! There, a *record* is a struct, a *choice* is an enum whose variants are *cases*, and a *plain*
-//! type is a primitive such as a number or a string. The parameter `hrp` is always the network's
-//! address prefix.
+//! The object's interface description gives the [`Type`] of each value, which guides the
+//! conversion.
 //!
-//! Each value has exactly one CBOR form. The *head* of a value, which holds its type and its length
-//! or number, is as short as possible. There are no tags and no indefinite lengths. A float takes 8
-//! bytes, and a record is the array of its fields.
+//! Each value has exactly one CBOR form. The head of a value is as short as possible. There are no
+//! tags and no indefinite lengths. A float takes 8 bytes, and a record is the array of its fields.
 //!
 //! In JSON, integers of 64 bits or more are decimal strings, bytes are hex and addresses are
 //! bech32m, as everywhere in the node's interface. `Infinity`, `-Infinity` and `NaN` are strings,
@@ -33,14 +30,11 @@ const BYTES: u8 = 2;
 const TEXT: u8 = 3;
 const ARRAY: u8 = 4;
 
-/// The single bytes that encode `false`, `true` and null in CBOR.
 const FALSE: u8 = 0xf4;
 const TRUE: u8 = 0xf5;
 const NULL: u8 = 0xf6;
-/// The first byte of a 64-bit float in CBOR.
 const FLOAT_64: u8 = 0xfb;
 
-/// The maximum number of characters of a value that a log or an error shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
 /// How a user may write an address in an argument.
@@ -84,7 +78,6 @@ pub fn arguments(
     Ok(bytes)
 }
 
-/// Converts one command-line argument of the type `of` to JSON.
 fn parse(of: &Type, text: &str) -> Result<Value, String> {
     match of {
         // These are taken literally. A float stays text, because `Infinity` and `NaN` are not JSON.
@@ -112,11 +105,9 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
     }
 }
 
-/// Returns a hint for an error message, with an example of a record that has all required `fields`.
 fn record_hint(fields: &[Named]) -> String {
     let field = |Named { name, of }: &Named| match of {
         Type::Option { .. } => None,
-        // `integers` returns the range of an integer type, and `None` for any other type.
         Type::Plain(plain) if plain.integers().is_some() => Some(format!(r#""{name}":20"#)),
         _ => Some(format!(r#""{name}":<{of}>"#)),
     };
@@ -155,7 +146,6 @@ fn exact_json(text: &str) -> serde_json::Result<Value> {
     }
 }
 
-/// Appends a CBOR head with the major type `kind`, for a `number` that is a length or an index.
 fn write_head(kind: u8, number: usize, to: &mut Vec<u8>) {
     write_head_u64(kind, u64::try_from(number).unwrap_or(u64::MAX), to);
 }
@@ -176,14 +166,12 @@ fn write_head_u64(kind: u8, number: u64, to: &mut Vec<u8>) {
     to.extend(bytes.iter().skip(bytes.len().saturating_sub(length)));
 }
 
-/// Appends a CBOR byte string or text string, depending on `kind`.
 fn write_string(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
     write_head(kind, bytes.len(), to);
     to.extend(bytes);
 }
 
-/// Appends the CBOR form of the JSON `value`, which must have the type `of`. An error describes
-/// what was expected.
+/// Appends the CBOR form of the JSON `value`, which must have the type `of`.
 fn write(
     of: &Type,
     value: &Value,
@@ -209,7 +197,6 @@ fn write(
         Type::Plain(of) => write_plain(*of, value, addresses, to).ok_or_else(wrong)?,
         Type::Option { .. } if value.is_null() => to.push(NULL),
         Type::Option { option } => write(option, value, addresses, to)?,
-        // A byte array of a fixed length.
         Type::Bytes { bytes: len } => write_string(
             BYTES,
             &parse_bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?,
@@ -247,13 +234,11 @@ fn write(
     Ok(())
 }
 
-/// Returns the type of a map's entries. A map is encoded as a list of (key, value) tuples.
+/// A map is encoded as a list of (key, value) tuples.
 fn entry_type(key: &Type, value: &Type) -> Type {
     Type::Tuple { tuple: vec![key.clone(), value.clone()] }
 }
 
-/// Appends a CBOR array of `items`, which must all have the type `of`. An error begins with the
-/// index of the invalid item.
 fn write_items(
     of: &Type,
     items: &[Value],
@@ -267,7 +252,6 @@ fn write_items(
     items.iter().enumerate().try_for_each(write)
 }
 
-/// Checks that no two `keys` of a set or a map have the same CBOR form.
 fn check_distinct<'a>(
     of: &Type,
     keys: impl Iterator<Item = &'a Value>,
@@ -352,7 +336,6 @@ fn write_variant(
     written.map_err(|error| format!("{name}: {error}"))
 }
 
-/// Reads bytes that are given as a string of hex digits or as a list of numbers.
 fn parse_bytes(value: &Value) -> Option<Vec<u8>> {
     match value {
         Value::String(digits) => hex::decode(smt_base::text::without_0x(digits)).ok(),
@@ -360,8 +343,6 @@ fn parse_bytes(value: &Value) -> Option<Vec<u8>> {
     }
 }
 
-/// Appends the CBOR form of a value of a plain type, or returns `None` if `value` does not have
-/// that type.
 fn write_plain(of: Plain, value: &Value, addresses: Addresses<'_>, to: &mut Vec<u8>) -> Option<()> {
     match of {
         Plain::Unit => value.as_null().map(|()| to.push(NULL)),
@@ -421,12 +402,10 @@ fn to_f32(number: f64) -> f32 {
     number as f32
 }
 
-/// The floats that JSON has no numbers for.
 const NOT_FINITE: [(&str, f64); 3] =
     [("Infinity", f64::INFINITY), ("-Infinity", f64::NEG_INFINITY), ("NaN", f64::NAN)];
 
-/// Parses a float from digits, or from one of the names in `NOT_FINITE`. Digits that overflow to
-/// infinity are refused.
+/// Digits that overflow to infinity are refused.
 fn parse_float(text: &str) -> Option<f64> {
     let named = NOT_FINITE.iter().find(|(name, _)| *name == text).map(|(_, number)| *number);
     named.or_else(|| text.parse().ok().filter(|number: &f64| number.is_finite()))
@@ -451,7 +430,6 @@ pub fn read_arguments(method: &Method, bytes: &[u8], hrp: Hrp) -> Value {
     )
 }
 
-/// Converts a CBOR value to JSON, or returns `None` if it does not have the type `of`.
 fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     match of {
         Type::Plain(of) => plain_to_json(*of, value, hrp),
@@ -472,7 +450,6 @@ fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
         Type::Record { fields, .. } => {
             Some(by_name(fields, fields_to_json(fields, value.as_array()?, hrp)?))
         }
-        // See `write_variant` for the forms of a variant in CBOR and in JSON.
         Type::Choice { cases, .. } => {
             let (index, items) =
                 value.as_array().and_then(|items| items.split_first()).unwrap_or((value, &[]));
@@ -489,8 +466,8 @@ fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     }
 }
 
-/// Converts the fields of a record or variant to JSON. Missing fields at the end become null,
-/// because a value that was stored before a field was added has fewer items.
+/// Missing fields at the end become null, because a value that was stored before a field was added
+/// has fewer items.
 fn fields_to_json(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Value>> {
     let missing = std::iter::repeat_n(Some(Value::Null), fields.len().checked_sub(items.len())?);
     fields
@@ -501,13 +478,11 @@ fn fields_to_json(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Valu
         .collect()
 }
 
-/// Builds a JSON object that maps the name of each field to its value.
 fn by_name(fields: &[Named], values: Vec<Value>) -> Value {
     fields.iter().map(|field| field.name.clone()).zip(values).collect::<Map<_, _>>().into()
 }
 
-/// Converts a CBOR value of the plain type `of` to JSON, or returns `None` if it cannot be
-/// converted. A 128-bit integer arrives as 16 big-endian bytes if CBOR's 64 bits cannot hold it.
+/// A 128-bit integer arrives as 16 big-endian bytes if CBOR's 64 bits cannot hold it.
 fn plain_to_json(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
     Some(match (of, value) {
         (Plain::Unit, Cbor::Null) => Value::Null,

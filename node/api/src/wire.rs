@@ -29,7 +29,7 @@ impl<T: fmt::Display> Serialize for Decimal<T> {
 }
 
 impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
-    /// Parses a decimal string. Signs and leading zeros are refused, so each number has one form.
+    /// Signs and leading zeros are refused, so each number has one form.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let plain = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -43,7 +43,6 @@ impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
     }
 }
 
-/// The regular expression for a `Decimal` in JSON schemas.
 const DECIMAL: &str = "^(0|[1-9][0-9]*)$";
 inline_schema!(Decimal<u64>, |_| {
     "title": "decimal string (u64)", "type": "string", "pattern": DECIMAL, "examples": ["1000"]

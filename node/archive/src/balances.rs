@@ -2,8 +2,8 @@
 //! pruning.
 //!
 //! The computation starts from the genesis or from a *checkpoint*, which is a file with all
-//! accounts at one epoch. It applies each later cut from the shard's archive files (`Folder`), and
-//! verifies the result against the last cut's snapshot header.
+//! accounts at one epoch. It applies each later cut from the shard's [`Folder`], and verifies the
+//! result against the last cut's snapshot header.
 //!
 //! A checkpoint file consists of the line `smt accounts 1`, one uncompressed [`Frame`] with
 //! all accounts in ascending order of address, and a checksum.
@@ -12,8 +12,8 @@ use crate::body::Decided;
 use crate::error::{ArchiveError, Flaw};
 use crate::folder::{Folder, ShouldContinue};
 use crate::frame::Frame;
-use crate::head::Cut;
 use crate::listing::checkpoint_name;
+use crate::preface::Cut;
 use crate::span::Span;
 use smt_ledger::history::{Posting, postings};
 use smt_ledger::{Account, CutAccounts, CutTrie};
@@ -23,8 +23,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
 
-/// The first bytes of a checkpoint file, which name its format and version.
-const MARK: &[u8] = b"smt accounts 1\n";
+const MAGIC: &[u8] = b"smt accounts 1\n";
 
 /// All accounts of a shard after one cut.
 #[derive(Clone, Debug)]
@@ -47,8 +46,7 @@ impl Balances {
     }
 
     /// Computes and verifies the accounts after the cut of `epoch`. It starts from the newest
-    /// checkpoint at or before that epoch, or else from the genesis. `should_continue` is called
-    /// after each cut, and can cancel the work.
+    /// checkpoint at or before that epoch, or else from the genesis.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
@@ -59,7 +57,6 @@ impl Balances {
     ) -> Result<Balances, ArchiveError> {
         let base = folder.listing().checkpoints.range(..=epoch).next_back().copied().unwrap_or(0);
         let span = Span { first: base.saturating_add(1), last: epoch };
-        // Fail early if any epoch since the checkpoint is missing from the archive.
         folder.require(span)?;
         let (mut balances, invalid) = (Balances::load(folder, base)?, folder.invalid());
         for decided in folder.read(span) {
@@ -100,7 +97,7 @@ impl Balances {
     /// # Errors
     /// As for [`Frame::read`], or a wrapped `Flaw::Accounts` if the accounts do not match `cut`.
     pub fn read(source: &mut dyn Read, cut: Cut) -> io::Result<Balances> {
-        let accounts = Frame::read_file::<Vec<(Address, Account)>>(source, MARK)?;
+        let accounts = Frame::read_file::<Vec<(Address, Account)>>(source, MAGIC)?;
         Ok(Balances::new(cut, accounts)?)
     }
 
@@ -109,7 +106,7 @@ impl Balances {
     /// # Errors
     /// [`ArchiveError::File`].
     pub fn save(&self, folder: &Folder) -> Result<(), ArchiveError> {
-        folder.add_checkpoint(self.cut.epoch(), &Frame::file_of(MARK, &self.accounts))
+        folder.add_checkpoint(self.cut.epoch(), &Frame::file_of(MAGIC, &self.accounts))
     }
 
     /// Adds the accounts with which a restarted network begins, as the checkpoint of epoch 0.
@@ -121,7 +118,7 @@ impl Balances {
         accounts: &[(Address, Account)],
     ) -> Result<(), ArchiveError> {
         let ascending: BTreeMap<_, _> = accounts.iter().copied().collect();
-        folder.add_checkpoint(0, &Frame::file_of(MARK, &ascending))
+        folder.add_checkpoint(0, &Frame::file_of(MAGIC, &ascending))
     }
 
     /// Returns the cut after which the accounts have these balances.
@@ -153,7 +150,6 @@ impl Balances {
             let before = self.accounts.remove(&address).unwrap_or_default();
             let balance = u64::try_from(sum.saturating_add(before.balance.0.into()))
                 .map_err(|_| Flaw::Accounts(decided.cut.epoch()))?;
-            // `kept_at` drops the account of an object if it is empty, as the ledger does.
             self.accounts.extend(
                 Account { balance: Amount(balance), ..before }
                     .kept_at(&address)
@@ -182,8 +178,6 @@ impl Balances {
             self.accounts.iter().map(|(address, account)| (*address, *account)).collect();
         let built =
             CutAccounts { shard: self.cut.header.shard, parts: self.cut.parts, accounts }.build();
-        // `parts` are the components of the state to which the cut's header commits. The trie's
-        // root must match them.
         built.ok().filter(CutTrie::matches_parts).ok_or(Flaw::Accounts(self.cut.epoch()))
     }
 }

@@ -1,18 +1,14 @@
 //! Verifies that the payments and operations in an archive file are exactly those that the shard
 //! has certified.
 //!
-//! A cut's *body* lists what it decided: payments, credits, void slots and log entries. An archive
-//! file covers a *span* (a range) of epochs. It begins with a *head*, which has their certified
-//! headers, and then stores each body as one compressed *frame*.
-//!
-//! A header commits to its body in two ways. First, it commits to the root of the cut's
-//! *transaction trie*, a Merkle trie with one *record* for each payment, credit, void slot and
-//! outcome of an operation. Second, it commits to the log point at which the shard's log ends.
-//! Verification recomputes both from the body.
+//! A header commits to its cut's [`Body`] in two ways. First, it commits to the root of the cut's
+//! [`Transactions`], a Merkle trie with one record for each payment, credit, void slot and outcome
+//! of an operation. Second, it commits to the log point at which the shard's log ends. Verification
+//! recomputes both from the body.
 
 use crate::error::Flaw;
 use crate::frame::Frame;
-use crate::head::{Cut, Head, Summary};
+use crate::preface::{Cut, Preface, Summary};
 use crate::trust::Trust;
 use borsh::BorshDeserialize;
 use smt_ledger::history::{Body, RanEntry, Transactions};
@@ -27,13 +23,11 @@ use std::io::{self, Read};
 
 /// The maximum number of bytes that one cut's log entries and their outcomes may take. An honest
 /// shard stays below this limit, because it pauses its log once the entries that are not yet in a
-/// cut reach half of the limit. The protocol specification calls that rule *uncut*.
+/// cut reach half of the limit.
 const LOG_BYTES_MAX: usize = 256 << 20;
 
-/// The number of payers' signatures that are verified in one batch.
 const SIGNATURES_AT_ONCE: usize = 1024;
 
-/// The outcomes of one log entry, which are decoded one at a time.
 type Outcomes<'a> = dyn Iterator<Item = io::Result<RanOperation>> + 'a;
 
 /// A cut with its verified body.
@@ -47,29 +41,29 @@ pub struct Decided {
     pub transactions: Transactions,
 }
 
-/// The commitments from a verified head that the body of one epoch must match.
+/// The commitments from a verified preface that the body of one epoch must match.
 #[derive(Clone, Copy, Debug)]
 pub struct Expected<'a> {
-    /// The cut's header and state, with the root of its transaction trie.
     summary: &'a Summary,
-    /// The end of the log before the cut.
     log: LogPoint,
 }
 
 impl<'a> Expected<'a> {
-    /// Returns the commitments for `epoch`, or `None` if the epoch is outside the span of `head`.
+    /// Returns the commitments for `epoch`, or `None` if the epoch is outside the span of
+    /// `preface`.
     #[must_use]
-    pub fn of(head: &'a Head, epoch: u64) -> Option<Expected<'a>> {
-        let summary = head.summary(epoch).filter(|_| epoch <= head.span.last)?;
-        Some(Expected { summary, log: head.cut(epoch.checked_sub(1)?)?.parts.log })
+    pub fn of(preface: &'a Preface, epoch: u64) -> Option<Expected<'a>> {
+        let summary = preface.summary(epoch).filter(|_| epoch <= preface.span.last)?;
+        Some(Expected { summary, log: preface.cut(epoch.checked_sub(1)?)?.parts.log })
     }
 
     /// Returns the commitments for each epoch of the span that has a frame, in order. An epoch in
     /// which nothing happened has no frame.
-    pub fn all(head: &'a Head) -> impl Iterator<Item = Expected<'a>> {
-        head.span
+    pub fn all(preface: &'a Preface) -> impl Iterator<Item = Expected<'a>> {
+        preface
+            .span
             .epochs()
-            .filter_map(|epoch| Expected::of(head, epoch))
+            .filter_map(|epoch| Expected::of(preface, epoch))
             .filter(|expected| expected.bytes_max() > 0)
     }
 
@@ -106,7 +100,8 @@ impl<'a> Expected<'a> {
 
     /// Checks a frame's log entries and records against the header, but keeps only one entry and
     /// one outcome in memory at a time. Call this before [`Expected::open`] on a downloaded frame,
-    /// because no header certifies the size of the entries, so forged ones can decode to over 1 GiB.
+    /// because no header certifies the size of the entries, so forged ones can decode to over 1
+    /// GiB.
     ///
     /// # Errors
     /// [`Flaw::Body`].
@@ -210,14 +205,12 @@ impl Decided {
     }
 }
 
-/// Reads the length of a list, and subtracts it from `allowed`. Fails if it is greater than that.
 fn read_count(mut source: &mut dyn Read, allowed: &mut u64) -> io::Result<u32> {
     let count = u32::deserialize_reader(&mut source)?;
     *allowed = allowed.checked_sub(count.into()).ok_or(io::ErrorKind::InvalidData)?;
     Ok(count)
 }
 
-/// Reads a list of at most `allowed` items, and subtracts their number from `allowed`.
 fn read_list<T: BorshDeserialize>(
     mut source: &mut dyn Read,
     allowed: &mut u64,

@@ -1,8 +1,7 @@
 //! The errors of reading, writing and downloading a shard's archive.
 //!
-//! A `Flaw` describes why data fails verification. An `ArchiveError` adds where the data came from,
-//! and also covers I/O errors and missing epochs. A *segment* is an archive file with a range of
-//! epochs: their snapshot headers, and for each epoch a *body* that lists what its cut has decided.
+//! An [`ArchiveError`] adds to a [`Flaw`] where the data came from, and also covers I/O errors and
+//! missing epochs.
 
 use crate::span::Span;
 use smt_types::header::HeaderError;

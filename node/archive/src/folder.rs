@@ -1,17 +1,7 @@
-//! Reads, adds and deletes the archive files of one shard. Nodes and the `smt-node archive`
-//! commands access an archive through the `Folder` type.
+//! Reads, adds and deletes the archive files of one shard.
 //!
 //! For each network, an archive has `genesis.bin` and one folder for each shard. A folder holds
-//! segments, checkpoints and a listing.
-//!
-//! A *segment* is a file with a *span* (a range) of epochs. It begins with a *head*, which has
-//! their certified headers and the header just before them. One compressed *frame* follows for each
-//! non-empty cut, with the payments and operations that the cut has decided. Epochs are divided
-//! into fixed *windows* of 256. A segment covers either a whole window or a part of a window, and
-//! in the second case is called a *piece*.
-//!
-//! A *checkpoint* is a file with all accounts at one epoch. The *listing* records which files
-//! exist. It is published as `index.json`, for clients that download the archive from a web server.
+//! [segments](Segment), [checkpoints](crate::balances) and a [`Listing`].
 //!
 //! A file gets its final name only when it is complete, verified and synced. So a node, the
 //! commands and a web server can use a folder at the same time, without a lock.
@@ -19,8 +9,8 @@
 use crate::body::{Decided, Expected};
 use crate::error::{ArchiveError, Flaw};
 use crate::frame::Frame;
-use crate::head::{Cut, Head};
 use crate::listing::{self, INDEX, Listing, START, checkpoint_name, segment_name};
+use crate::preface::{Cut, Preface};
 use crate::segment::{self, ChecksumWriter, Segment};
 use crate::span::Span;
 use crate::trust::Trust;
@@ -40,7 +30,7 @@ use tempfile::NamedTempFile;
 pub const GENESIS: &str = "genesis.bin";
 
 /// The maximum number of segments that are kept open. Each takes a file descriptor, and about 200
-/// KB for its head.
+/// KB for its preface.
 const OPEN_MAX: usize = 8;
 
 /// The age at which an unchanged temporary file is assumed to be left over from a crashed process.
@@ -52,14 +42,11 @@ pub type ShouldContinue<'a> = &'a dyn Fn(u64) -> bool;
 
 /// The files of one shard.
 pub struct Folder {
-    /// The network's directory in the archive.
     root: PathBuf,
-    /// The shard's folder within `root`.
     dir: PathBuf,
     genesis: Arc<Genesis>,
     trust: Arc<Trust>,
     listing: Mutex<Arc<Listing>>,
-    /// A cache of open segments, with the most recently opened first.
     open: Mutex<VecDeque<Arc<Segment>>>,
 }
 
@@ -136,22 +123,22 @@ impl Folder {
     }
 
     /// Opens the segment of exactly this span, or returns it from the cache. Fails if the file's
-    /// head covers other epochs than its name states.
+    /// preface covers other epochs than its name states.
     ///
     /// # Errors
     /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
     pub fn segment(&self, span: Span) -> Result<Arc<Segment>, ArchiveError> {
-        if let Some(open) = lock(&self.open).iter().find(|open| open.head().span == span) {
+        if let Some(open) = lock(&self.open).iter().find(|open| open.preface().span == span) {
             return Ok(open.clone());
         }
         let path = self.path(&segment_name(span));
         let segment = Arc::new(Segment::open(&path, &self.trust)?);
-        if segment.head().span != span {
+        if segment.preface().span != span {
             return Err(ArchiveError::invalid(path.display())(Flaw::OtherSpan(
-                segment.head().span,
+                segment.preface().span,
             )));
         }
-        segment.head().check_kept(&self.trust).map_err(ArchiveError::invalid(path.display()))?;
+        segment.preface().check_kept(&self.trust).map_err(ArchiveError::invalid(path.display()))?;
         let mut open = lock(&self.open);
         open.push_front(segment.clone());
         open.truncate(OPEN_MAX);
@@ -167,7 +154,7 @@ impl Folder {
             || self.segment(self.listing().segment_of(epoch).ok_or(ArchiveError::missing(epoch))?);
         match open() {
             // The file is gone. Another process may have merged this piece into the segment of its
-            // whole window, so list the files again and retry.
+            // whole volume, so list the files again and retry.
             Err(ArchiveError::File { source, .. }) if source.kind() == ErrorKind::NotFound => {
                 self.rescan().and_then(|_| open())
             }
@@ -181,14 +168,18 @@ impl Folder {
     /// # Errors
     /// As for [`Folder::segment_of`].
     pub fn cut(&self, epoch: u64) -> Result<Cut, ArchiveError> {
-        self.head_around(epoch)?.cut(epoch).cloned().ok_or(ArchiveError::missing(epoch))
+        self.preface_around(epoch)?.cut(epoch).cloned().ok_or(ArchiveError::missing(epoch))
     }
 
-    /// Returns a head that contains the cut of `epoch`. A head also carries the cut just before its
-    /// first epoch, so the next segment's head is used if no segment contains `epoch`.
-    pub(crate) fn head_around(&self, epoch: u64) -> Result<Head, ArchiveError> {
+    /// Returns a preface that contains the cut of `epoch`. A preface also carries the cut just
+    /// before its first epoch, so the next segment's preface is used if no segment contains
+    /// `epoch`.
+    pub(crate) fn preface_around(&self, epoch: u64) -> Result<Preface, ArchiveError> {
         let has_own = self.listing().segment_of(epoch).is_some();
-        Ok(self.segment_of(if has_own { epoch } else { epoch.saturating_add(1) })?.head().clone())
+        Ok(self
+            .segment_of(if has_own { epoch } else { epoch.saturating_add(1) })?
+            .preface()
+            .clone())
     }
 
     /// Returns the epochs that the folder should have: from the first one that it keeps to its
@@ -209,11 +200,11 @@ impl Folder {
         let (mut epoch, mut digest) = (last.epoch.0, last.digest);
         while epoch >= first.max(1) {
             let segment = self.segment_of(epoch)?;
-            if segment.head().cut(epoch).map(|cut| cut.header.digest()) != Some(digest) {
+            if segment.preface().cut(epoch).map(|cut| cut.header.digest()) != Some(digest) {
                 return Err(self.invalid()(Flaw::Chain(epoch)));
             }
             (epoch, digest) =
-                (segment.head().before.epoch(), segment.head().before.header.digest());
+                (segment.preface().before.epoch(), segment.preface().before.header.digest());
         }
         Ok(())
     }
@@ -229,12 +220,12 @@ impl Folder {
         for span in late.into_iter().filter(|span| self.segment(*span).is_err()) {
             let (name, kept) = (segment_name(span), Span { last: last.saturating_sub(1), ..span });
             if let Ok(segment) = Segment::open(&self.path(&name), &self.trust)
-                && let Some(head) = segment.head().slice(kept)
+                && let Some(preface) = segment.preface().slice(kept)
             {
                 let frame_of = |expected: &Expected<'_>| {
                     segment.frame(expected.epoch())?.ok_or(ArchiveError::missing(expected.epoch()))
                 };
-                self.add(&head, &name, &|_| true, frame_of, |_, _| Ok(()))?;
+                self.add(&preface, &name, &|_| true, frame_of, |_, _| Ok(()))?;
             }
             self.rename(&name, "lost")?;
         }
@@ -260,7 +251,7 @@ impl Folder {
             match before.replace(decided.cut.header.digest()) {
                 Some(digest) if digest != decided.cut.header.predecessor => {
                     Err(ArchiveError::invalid(
-                        self.path(&segment_name(segment.head().span)).display(),
+                        self.path(&segment_name(segment.preface().span)).display(),
                     )(Flaw::Chain(epoch)))
                 }
                 _ => Ok(decided),
@@ -299,17 +290,17 @@ impl Folder {
         Ok(found)
     }
 
-    /// Verifies that `head` agrees with the segments before and after it on the cuts that they
-    /// share. Adjacent segments share one cut, because a head repeats the last cut before its span.
+    /// Verifies that `preface` agrees with the segments before and after it on the cuts that they
+    /// share.
     ///
     /// # Errors
     /// [`Flaw::Chain`] if they disagree. A neighbour that cannot be read is ignored.
-    pub fn check_neighbours(&self, head: &Head) -> Result<(), Flaw> {
-        let (opening, Span { last, .. }) = (head.before.epoch(), head.span);
+    pub fn check_neighbours(&self, preface: &Preface) -> Result<(), Flaw> {
+        let (opening, Span { last, .. }) = (preface.before.epoch(), preface.span);
         for (neighbour, shared) in [(opening, opening), (last.saturating_add(1), last)] {
             if self
                 .segment_of(neighbour)
-                .is_ok_and(|other| other.head().cut(shared) != head.cut(shared))
+                .is_ok_and(|other| other.preface().cut(shared) != preface.cut(shared))
             {
                 return Err(Flaw::Chain(shared));
             }
@@ -317,31 +308,32 @@ impl Folder {
         Ok(())
     }
 
-    /// Verifies and writes the segment for `head`, and deletes the pieces that it replaces.
+    /// Verifies and writes the segment for `preface`, and deletes the pieces that it replaces.
     /// `frame_of` supplies each frame, and `origin` names the source in errors.
     ///
-    /// Each frame is verified against the head before it is written. The head does not cover the
-    /// payers' signatures, so `check` should verify them, unless the source has already done so.
+    /// Each frame is verified against the preface before it is written. The preface does not cover
+    /// the payers' signatures, so `check` should verify them, unless the source has already done
+    /// so.
     ///
     /// # Errors
     /// [`ArchiveError`], in which case the folder is unchanged.
     pub fn add(
         &self,
-        head: &Head,
+        preface: &Preface,
         origin: &str,
         should_continue: ShouldContinue<'_>,
         mut frame_of: impl FnMut(&Expected<'_>) -> Result<Frame, ArchiveError>,
         check: fn(&Decided, &Trust) -> Result<(), Flaw>,
     ) -> Result<(), ArchiveError> {
         let (invalid, unwritable) = (ArchiveError::invalid(origin), ArchiveError::file(&self.dir));
-        head.verify(&self.trust).and_then(|()| head.check_kept(&self.trust)).map_err(&invalid)?;
-        self.check_neighbours(head).map_err(&invalid)?;
+        preface
+            .verify(&self.trust)
+            .and_then(|()| preface.check_kept(&self.trust))
+            .map_err(&invalid)?;
+        self.check_neighbours(preface).map_err(&invalid)?;
         let mut output = ChecksumWriter::new(self.create_temporary().map_err(&unwritable)?);
-        // The file begins with the line that names its format, and the head.
-        output.write(&segment::beginning(head)).map_err(&unwritable)?;
-        // Each non-empty epoch has an `Expected`: the hashes in the head that its frame must match.
-        // `open` decodes the frame and checks it against them.
-        for expected in Expected::all(head) {
+        output.write(&segment::beginning(preface)).map_err(&unwritable)?;
+        for expected in Expected::all(preface) {
             if !should_continue(expected.epoch()) {
                 return Err(ArchiveError::Interrupted);
             }
@@ -354,18 +346,17 @@ impl Folder {
         }
         let file = output.finish().map_err(&unwritable)?;
         self.update_and_publish(|listing| {
-            self.persist(file, &self.path(&segment_name(head.span)))?;
-            // List the new segment as existing, and delete the pieces that lie wholly within it.
-            listing.set(head.span, true);
+            self.persist(file, &self.path(&segment_name(preface.span)))?;
+            listing.set(preface.span, true);
             let is_replaced =
-                |piece: &&Span| **piece != head.span && piece.within(head.span) == **piece;
+                |piece: &&Span| **piece != preface.span && piece.within(preface.span) == **piece;
             let replaced: Vec<Span> = listing.pieces.iter().filter(is_replaced).copied().collect();
             replaced.into_iter().try_for_each(|piece| self.delete(listing, piece))
         })
     }
 
     /// Copies a segment from the web server or peer named `origin`, and returns its span. `accept`
-    /// sees the head first and may refuse the segment.
+    /// sees the preface first and may refuse the segment.
     ///
     /// # Errors
     /// [`ArchiveError`], in which case the folder is unchanged.
@@ -374,22 +365,21 @@ impl Folder {
         source: &mut dyn Read,
         origin: &str,
         should_continue: ShouldContinue<'_>,
-        accept: impl FnOnce(&Head) -> Result<(), Flaw>,
+        accept: impl FnOnce(&Preface) -> Result<(), Flaw>,
     ) -> Result<Span, ArchiveError> {
         let failed = ArchiveError::fetch(origin);
-        let head = segment::read_head(source, &self.trust).map_err(&failed)?;
-        accept(&head).map_err(ArchiveError::invalid(origin))?;
+        let preface = segment::read_preface(source, &self.trust).map_err(&failed)?;
+        accept(&preface).map_err(ArchiveError::invalid(origin))?;
         let frame_of = |expected: &Expected<'_>| -> Result<Frame, ArchiveError> {
             let frame = Frame::read(source, expected.bytes_max()).map_err(&failed)?;
             expected.screen(&frame).map_err(ArchiveError::invalid(origin))?;
             Ok(frame)
         };
-        self.add(&head, origin, should_continue, frame_of, Decided::check_payers)
-            .map(|()| head.span)
+        self.add(&preface, origin, should_continue, frame_of, Decided::check_payers)
+            .map(|()| preface.span)
     }
 
-    /// Writes the checkpoint file for `epoch`, and adds it to the listing. The caller must have
-    /// verified `bytes`.
+    /// The caller must have verified `bytes`.
     pub(crate) fn add_checkpoint(&self, epoch: u64, bytes: &[u8]) -> Result<(), ArchiveError> {
         self.update_and_publish(|listing| {
             self.write(&self.path(&checkpoint_name(epoch)), bytes)?;
@@ -468,7 +458,6 @@ impl Folder {
             .try_for_each(|path| remove(&path).map_err(ArchiveError::file(&path)))
     }
 
-    /// Runs `change` on the files and the listing under the lock, and then rewrites `index.json`.
     fn update_and_publish(
         &self,
         change: impl FnOnce(&mut Listing) -> io::Result<()>,
@@ -480,12 +469,10 @@ impl Folder {
         published.map_err(ArchiveError::file(&self.dir))
     }
 
-    /// Deletes the segment of `span`, and removes it from `listing`.
     fn delete(&self, listing: &mut Listing, span: Span) -> io::Result<()> {
         remove(&self.path(&segment_name(span))).map(|()| listing.set(span, false))
     }
 
-    /// Creates or replaces the file at `path`, atomically and durably.
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let mut file = self.create_temporary()?;
         file.write_all(bytes)?;
@@ -531,7 +518,6 @@ impl Folder {
 }
 
 impl std::fmt::Display for Folder {
-    /// Names the shard, and also its network if that has been restarted.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "shard {}", self.trust.shard())?;
         self.trust.last.map_or(Ok(()), |_| write!(f, " of network {}", self.genesis.network))

@@ -1,14 +1,11 @@
-//! Encodes and decodes *frames*, the compressed blocks of which a shard's archive files consist.
+//! Encodes and decodes frames, the compressed blocks of which a shard's archive files consist.
 //!
 //! A frame is a length (u32, little endian) and that many bytes of DEFLATE (RFC 1951), which
 //! inflate to one Borsh-encoded value. Files may come from anybody, so every reader passes a size
 //! limit, which is fixed or follows from a certified header.
 //!
-//! Statements and checkpoints are *single-frame files*. No header limits their size, so their frame
-//! is not compressed. Otherwise a small forged file could make its reader allocate gigabytes.
-//!
-//! A file begins with a *mark*, a line such as `smt segment 1` that names its format and version. A
-//! `Flaw` is an error in a file's content, as opposed to an I/O error.
+//! Statements and checkpoints are files with a single frame. No header limits their size, so their
+//! frame is not compressed. Otherwise a small forged file could make its reader allocate gigabytes.
 
 use crate::error::Flaw;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -16,13 +13,10 @@ use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use std::io::{self, BufReader, Read};
 
-/// The size of a frame's length prefix, in bytes.
 pub(crate) const LENGTH_BYTES: usize = 4;
 
-/// The flaw of a frame that does not hold exactly one value.
 const UNDECODABLE: Flaw = Flaw::Malformed("a frame cannot be decoded");
 
-/// The flaw of a file that ends too early.
 pub(crate) const CUT_OFF: Flaw = Flaw::Malformed("it is cut off");
 
 /// One frame, including its length prefix.
@@ -66,8 +60,6 @@ impl Frame {
         self.unpack_with(bytes_max, |mut plain| T::deserialize_reader(&mut plain))
     }
 
-    /// Does the same as [`Frame::unpack`] with the caller's own `decode`. The frame is inflated
-    /// only as far as `decode` reads.
     pub(crate) fn unpack_with<T>(
         &self,
         bytes_max: usize,
@@ -80,18 +72,17 @@ impl Frame {
         if is_exact { Ok(value) } else { Err(UNDECODABLE) }
     }
 
-    /// Returns the bytes after the length prefix.
     fn content(&self) -> &[u8] {
         self.0.get(LENGTH_BYTES..).unwrap_or_default()
     }
 
-    /// Returns the contents of a single-frame file: the format's `mark`, an uncompressed frame with
-    /// `value`, and a BLAKE3 checksum of both.
+    /// Returns the contents of a single-frame file: the format's `magic` line, an uncompressed
+    /// frame with `value`, and a BLAKE3 checksum of both.
     #[must_use]
-    pub fn file_of(mark: &[u8], value: &impl BorshSerialize) -> Vec<u8> {
+    pub fn file_of(magic: &[u8], value: &impl BorshSerialize) -> Vec<u8> {
         let plain = smt_types::codec::to_bytes(value);
         let length = u32::try_from(plain.len()).unwrap_or(u32::MAX).to_le_bytes();
-        let mut file = [mark, length.as_slice(), plain.as_slice()].concat();
+        let mut file = [magic, length.as_slice(), plain.as_slice()].concat();
         file.extend(blake3::hash(&file).as_bytes());
         file
     }
@@ -101,31 +92,31 @@ impl Frame {
     ///
     /// # Errors
     /// As for [`Frame::read`].
-    pub fn read_file<T: BorshDeserialize>(source: &mut dyn Read, mark: &[u8]) -> io::Result<T> {
-        let (frame, mut checksum) = (Frame::read_first(source, mark, usize::MAX)?, Vec::new());
+    pub fn read_file<T: BorshDeserialize>(source: &mut dyn Read, magic: &[u8]) -> io::Result<T> {
+        let (frame, mut checksum) = (Frame::read_first(source, magic, usize::MAX)?, Vec::new());
         source.take(const { blake3::OUT_LEN as u64 + 1 }).read_to_end(&mut checksum)?;
-        if blake3::Hasher::new().update(mark).update(&frame.0).finalize() != *checksum.as_slice() {
+        if blake3::Hasher::new().update(magic).update(&frame.0).finalize() != *checksum.as_slice() {
             return Err(Flaw::Malformed("its checksum is wrong").into());
         }
         borsh::from_slice(frame.content()).map_err(|_| UNDECODABLE.into())
     }
 
-    /// Checks that the file begins with `mark`, which names its format and version, and reads the
-    /// frame that follows.
+    /// Checks that the file begins with `magic`, a line such as `smt segment 1` that names its
+    /// format and version, and reads the frame that follows.
     pub(crate) fn read_first(
         source: &mut dyn Read,
-        mark: &[u8],
+        magic: &[u8],
         bytes_max: usize,
     ) -> io::Result<Frame> {
         let mut found = Vec::new();
-        source.take(mark.len() as u64).read_to_end(&mut found)?;
-        // All current marks end in version 1. If the file's mark differs only in that number,
+        source.take(magic.len() as u64).read_to_end(&mut found)?;
+        // All current magic lines end in version 1. If the file's line differs only in that number,
         // extract it, so that a file from a newer release gets a specific error.
-        let version = mark
+        let version = magic
             .strip_suffix(b"1\n")
             .and_then(|kind| str::from_utf8(found.strip_prefix(kind)?).ok());
         match version.and_then(|version| version.trim().parse().ok()) {
-            _ if found == mark => Frame::read(source, bytes_max),
+            _ if found == magic => Frame::read(source, bytes_max),
             Some(newer @ 2..) => Err(Flaw::Newer(newer).into()),
             _ => Err(Flaw::Malformed("it is another kind of file").into()),
         }

@@ -2,15 +2,13 @@
 //! genesis. Nodes write and serve these files, and the `smt-node archive` commands copy, audit and
 //! export them.
 //!
-//! The main kind of file is the *segment*, which holds a *span* (a range) of up to 256 epochs. It
-//! begins with a *head*, which has the snapshot headers of those epochs and the signatures that
-//! certify them. The *bodies* follow, each of which lists what one cut has decided. A *checkpoint*
-//! is a file with all accounts at one epoch.
+//! The main kind of file is the [segment](segment::Segment), which holds up to 256 epochs. A
+//! [checkpoint](balances) has all accounts at one epoch.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`error`], [`span`] | the errors; ranges of epochs, and how epochs are divided among files |
-//! | [`head`], [`trust`] | the certified headers of a span, and the committees that may have signed them |
+//! | [`preface`], [`trust`] | the certified headers of a span, and the committees that may have signed them |
 //! | [`body`] | verifies what one cut has decided against its header |
 //! | [`frame`], [`segment`] | the format of the files |
 //! | [`listing`], [`folder`] | the files of one shard: their names, and adding, reading and deleting them |
@@ -29,9 +27,9 @@ pub mod body;
 pub mod error;
 pub mod folder;
 pub mod frame;
-pub mod head;
 pub mod listing;
 pub mod network;
+pub mod preface;
 pub mod receipt;
 pub mod rows;
 pub mod segment;
@@ -42,8 +40,8 @@ pub mod web;
 
 pub use error::{ArchiveError, Flaw};
 pub use folder::Folder;
-pub use head::{Cut, Head};
 pub use network::ArchivedNetwork;
+pub use preface::{Cut, Preface};
 pub use segment::Segment;
 pub use span::{Epochs, Span};
 pub use trust::Trust;

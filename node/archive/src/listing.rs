@@ -1,19 +1,13 @@
 //! Names the files in a shard's archive folder, and keeps track of which files exist.
 //!
-//! A *segment* is a file with what the shard has decided in a *span* (a range) of epochs. Epochs
-//! are divided into fixed *windows* of 256, and each segment lies within one window.
-//!
 //! | path | content |
 //! | --- | --- |
-//! | `0000/0000000001-0000000256.segment` | a segment, named by its first and last epoch, in a folder for each 1,000 windows |
+//! | `0000/0000000001-0000000256.segment` | a segment, named by its first and last epoch, in a folder for each 1,000 volumes |
 //! | `accounts/0000001234.accounts` | a checkpoint: all accounts at that epoch |
 //! | `start` | the first epoch to keep, once the archive has been pruned |
 //! | `index.json` | the [`Listing`], because web servers do not list folders |
-//!
-//! A segment that holds only a part of its window is a *piece*. Pieces are deleted once the whole
-//! window is in one segment.
 
-use crate::span::{self, Epochs, Span, WINDOW_EPOCHS};
+use crate::span::{self, Epochs, Span, VOLUME_EPOCHS};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;
@@ -25,8 +19,7 @@ pub const INDEX: &str = "index.json";
 /// The name of the file with the first epoch to keep.
 pub const START: &str = "start";
 
-/// The number of epochs whose segments share a subfolder.
-const GROUP_EPOCHS: u64 = 1000 * WINDOW_EPOCHS;
+const GROUP_EPOCHS: u64 = 1000 * VOLUME_EPOCHS;
 
 /// Returns the path of a segment within the shard's folder.
 #[must_use]
@@ -46,27 +39,27 @@ pub fn checkpoint_name(epoch: u64) -> String {
 }
 
 /// The files of a shard, as derived from their names alone. The listing stays small for an archive
-/// of any age, because consecutive whole windows are merged into one span.
+/// of any age, because consecutive whole volumes are merged into one span.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
     /// The first epoch to keep, or 0 if the archive has never been pruned.
     pub start: u64,
-    /// The ranges of epochs that are stored as whole windows, oldest first.
-    pub windows: Vec<Span>,
-    /// The spans of the segments that hold only part of a window.
+    /// The ranges of epochs that are stored as whole volumes, oldest first.
+    pub volumes: Vec<Span>,
+    /// The spans of the *pieces*, the segments that hold only part of a [volume](VOLUME_EPOCHS).
+    /// They are deleted once the whole volume is in one segment.
     pub pieces: BTreeSet<Span>,
     /// The epochs of the checkpoints.
     pub checkpoints: BTreeSet<u64>,
 }
 
 impl Listing {
-    /// Lists a shard's folder. A folder that does not exist counts as empty. Files whose names do
-    /// not match the table above are ignored.
+    /// Lists a shard's folder. A folder that does not exist counts as empty.
     ///
     /// # Errors
     /// An error of the file system, or a `start` file that does not contain a number.
     pub fn scan(dir: &Path) -> io::Result<Listing> {
-        let (mut listing, mut windows) = (Listing::default(), Epochs::new());
+        let (mut listing, mut volumes) = (Listing::default(), Epochs::new());
         for folder in names(dir)?.into_iter().filter(|name| dir.join(name).is_dir()) {
             for file in names(&dir.join(&folder))? {
                 let name = format!("{folder}/{file}");
@@ -77,15 +70,15 @@ impl Listing {
                     }
                     (Some(first), Some(last)) if name == segment_name(Span { first, last }) => {
                         match (Span { first, last }) {
-                            span if span.is_window() => windows.insert(span.epochs()),
-                            span => listing.pieces.extend(span.fits_window().then_some(span)),
+                            span if span.is_volume() => volumes.insert(span.epochs()),
+                            span => listing.pieces.extend(span.fits_volume().then_some(span)),
                         }
                     }
                     _ => {}
                 }
             }
         }
-        listing.windows = windows.iter().map(Span::from).collect();
+        listing.volumes = volumes.iter().map(Span::from).collect();
         listing.start = match std::fs::read_to_string(dir.join(START)) {
             Ok(text) => text.trim().parse().map_err(|_| {
                 io::Error::other("its file `start` holds no epoch: delete that file")
@@ -105,7 +98,7 @@ impl Listing {
     /// Returns all epochs that are in some segment.
     #[must_use]
     pub fn epochs(&self) -> Epochs {
-        span::union(self.windows.iter().chain(&self.pieces).copied())
+        span::union(self.volumes.iter().chain(&self.pieces).copied())
     }
 
     /// Returns the span from the first epoch to keep to the newest archived epoch. A complete
@@ -120,39 +113,37 @@ impl Listing {
     #[must_use]
     pub fn segment_of(&self, epoch: u64) -> Option<Span> {
         let has_it = |span: &&Span| span.epochs().contains(&epoch);
-        let whole = self.windows.iter().find(has_it).map(|_| Span::window_of(epoch));
+        let whole = self.volumes.iter().find(has_it).map(|_| Span::volume_of(epoch));
         whole.or_else(|| self.pieces.iter().filter(has_it).max_by_key(|piece| piece.last).copied())
     }
 
-    /// Returns the spans of all segments that overlap `span`: first the whole windows in order, and
+    /// Returns the spans of all segments that overlap `span`: first the whole volumes in order, and
     /// then the pieces.
     pub fn segments(&self, span: Span) -> impl Iterator<Item = Span> {
         let runs =
-            self.windows.iter().map(move |run| run.within(span)).filter(|run| run.count() > 0);
-        let windows = runs.flat_map(|run| {
-            let next = move |window: &Span| {
-                (window.last < run.last).then(|| Span::window_of(window.last.saturating_add(1)))
+            self.volumes.iter().map(move |run| run.within(span)).filter(|run| run.count() > 0);
+        let volumes = runs.flat_map(|run| {
+            let next = move |volume: &Span| {
+                (volume.last < run.last).then(|| Span::volume_of(volume.last.saturating_add(1)))
             };
-            std::iter::successors(Some(Span::window_of(run.first)), next)
+            std::iter::successors(Some(Span::volume_of(run.first)), next)
         });
-        windows
+        volumes
             .chain(self.pieces.iter().copied().filter(move |piece| piece.within(span).count() > 0))
     }
 
-    /// Records whether the segment of `span` exists.
     pub(crate) fn set(&mut self, span: Span, exists: bool) {
-        let mut windows = span::union(self.windows.iter().copied());
-        match (span.is_window(), exists) {
-            (true, true) => windows.insert(span.epochs()),
-            (true, false) => windows.remove(span.epochs()),
+        let mut volumes = span::union(self.volumes.iter().copied());
+        match (span.is_volume(), exists) {
+            (true, true) => volumes.insert(span.epochs()),
+            (true, false) => volumes.remove(span.epochs()),
             (false, true) => drop(self.pieces.insert(span)),
             (false, false) => drop(self.pieces.remove(&span)),
         }
-        self.windows = windows.iter().map(Span::from).collect();
+        self.volumes = volumes.iter().map(Span::from).collect();
     }
 }
 
-/// Returns the names of the entries in `dir`, or an empty list if `dir` does not exist.
 pub(crate) fn names(dir: &Path) -> io::Result<Vec<String>> {
     match std::fs::read_dir(dir) {
         Ok(entries) => {

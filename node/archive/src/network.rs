@@ -1,4 +1,4 @@
-//! Finds a network's files in an archive, and those of the *ancestors* that it continues.
+//! Finds a network's files in an archive, and those of the [ancestors](Ancestor) that it continues.
 //!
 //! One archive serves a network through all its restarts. The network that was founded has its
 //! genesis and its shards' folders at the top. Each later one has them in a subfolder, which is

@@ -1,17 +1,14 @@
-//! Builds the Merkle paths that prove an archived *record*, such as a payment, a credit or an
-//! operation's outcome, under a certified snapshot header. History receipts and account statements
-//! contain such paths.
+//! Builds the Merkle paths that prove an archived [`Record`] under a certified snapshot header.
 //!
 //! A path has two parts. The first leads from the record to the root of its epoch's transaction
-//! trie. The second leads through the *history*, the append-only Merkle log with one entry per
-//! epoch. The history's *peaks* are the roots of its largest complete subtrees. For example, a
-//! history of six entries has two peaks, over four and two entries.
+//! trie. The second leads through the shard's history, the append-only Merkle log with one entry
+//! per epoch. The history's peaks are the roots of its largest complete subtrees.
 
 use crate::body::Decided;
 use crate::error::{ArchiveError, Flaw};
 use crate::folder::Folder;
-use crate::head::Head;
-use crate::span::{Span, WINDOW_EPOCHS};
+use crate::preface::Preface;
+use crate::span::{Span, VOLUME_EPOCHS};
 use smt_ledger::history::{SeqProof, SlotProof};
 use smt_trie::{Hash, HistoryNodes, Key};
 use smt_types::proof::{HistoryReceipt, Record};
@@ -31,12 +28,12 @@ pub fn receipt(
 ) -> Result<HistoryReceipt, ArchiveError> {
     let epoch = folder.trust().last.map_or(decided.cut.epoch(), |last| last.epoch.0);
     let segment = folder.segment_of(epoch)?;
-    let (head, top) = (segment.head(), segment.head().certified());
+    let (preface, top) = (segment.preface(), segment.preface().certified());
     let slot = Paths::new(folder, top.epoch()).path(decided, &record.key())?;
     let receipt = HistoryReceipt {
         header: top.header.clone(),
-        signatures: head.signatures.clone(),
-        hand_overs: head.hand_overs.clone(),
+        signatures: preface.signatures.clone(),
+        hand_overs: preface.hand_overs.clone(),
         proof: SeqProof { parts: top.parts, slot },
         record,
     };
@@ -46,11 +43,10 @@ pub fn receipt(
 }
 
 /// Builds paths to records in the history of a given size. The nodes of the history come from the
-/// heads of the folder's segments, of which one path needs a few dozen at most.
+/// prefaces of the folder's segments, of which one path needs a few dozen at most.
 pub(crate) struct Paths<'a> {
     folder: &'a Folder,
     size: u64,
-    /// The span of the segment that has the previous record.
     own: Option<Span>,
     /// The nodes that are known, by their height and their index at that height.
     nodes: RefCell<BTreeMap<(u8, u64), Hash>>,
@@ -61,16 +57,15 @@ impl Paths<'_> {
         Paths { folder, size, own: None, nodes: RefCell::default() }
     }
 
-    /// Returns the path to the leaf at `key` among the transactions of `decided`.
     pub(crate) fn path(&mut self, decided: &Decided, key: &Key) -> Result<SlotProof, ArchiveError> {
         let epoch = decided.cut.epoch();
         let segment = self.folder.segment_of(epoch)?;
-        if self.own.replace(segment.head().span) != Some(segment.head().span) {
-            // Forget the nodes within windows, so that years of history take little memory.
-            let window_height = WINDOW_EPOCHS.ilog2();
-            self.nodes.get_mut().retain(|(height, _), _| u32::from(*height) >= window_height);
-            // The left siblings are peaks in the record's own head, so no earlier one is needed.
-            self.learn(segment.head());
+        if self.own.replace(segment.preface().span) != Some(segment.preface().span) {
+            // Forget the nodes within volumes, so that years of history take little memory.
+            let volume_height = VOLUME_EPOCHS.ilog2();
+            self.nodes.get_mut().retain(|(height, _), _| u32::from(*height) >= volume_height);
+            // The left siblings are peaks in the record's own preface, so no earlier one is needed.
+            self.learn(segment.preface());
         }
         decided.transactions.prove_leaf(key, &*self).map_err(|_| {
             let gap = self.folder.require(Span { first: epoch, last: self.size }).err();
@@ -78,15 +73,15 @@ impl Paths<'_> {
         })
     }
 
-    /// Keeps the peaks of a head's history, and the nodes that its cuts complete.
-    fn learn(&self, head: &Head) {
-        let (mut history, mut nodes) = (head.history.clone(), self.nodes.borrow_mut());
+    /// Keeps the peaks of a preface's history, and the nodes that its cuts complete.
+    fn learn(&self, preface: &Preface) {
+        let (mut history, mut nodes) = (preface.history.clone(), self.nodes.borrow_mut());
         nodes.extend(history.peaks().map(|(height, index, hash)| ((height, index), *hash)));
-        // A head can go on beyond its span, with cuts that a restart has lost.
-        let end = self.folder.trust().last.map_or(u64::MAX, |_| head.span.last);
-        for summary in head.summaries.iter().take_while(|summary| summary.cut.epoch() <= end) {
+        // A preface can go on beyond its span, with cuts that a restart has lost.
+        let end = self.folder.trust().last.map_or(u64::MAX, |_| preface.span.last);
+        for summary in preface.summaries.iter().take_while(|summary| summary.cut.epoch() <= end) {
             let keep = |height, index, hash: &Hash| _ = nodes.insert((height, index), *hash);
-            // The head is verified, so its history has room for these entries.
+            // The preface is verified, so its history has room for these entries.
             _ = history.append_with(&summary.entry(), keep);
         }
     }
@@ -101,7 +96,7 @@ impl HistoryNodes for Paths<'_> {
         let known = || self.nodes.borrow().get(&(height, index)).copied();
         known().or_else(|| {
             let completed_in = index.checked_add(1)?.checked_shl(height.into())?;
-            self.learn(self.folder.segment_of(completed_in).ok()?.head());
+            self.learn(self.folder.segment_of(completed_in).ok()?.preface());
             known()
         })
     }

@@ -1,6 +1,5 @@
-//! Converts what a cut has decided into *rows*, which are flat records for database tables: one for
-//! each payment, credit, void slot, operation and event. `smt-node archive export` writes the rows
-//! to files, and the RPC method `smt_getEpochs` serves them to indexers.
+//! Converts what a cut has decided into rows for exports and indexers: one for each payment,
+//! credit, void slot, operation and event.
 
 use crate::body::Decided;
 use smt_api::convert::address_text;
@@ -76,33 +75,24 @@ pub fn rows<'a>(
         .map(move |source| builder.row(source))
 }
 
-/// The record from which a row is built.
 enum Source<'a> {
     Signed(&'a Payment),
     Credit(&'a Credit),
     Void(&'a Slot),
-    /// A log entry, and the outcome of one of its operations.
     Operation(&'a RanEntry, &'a RanOperation),
-    /// A log entry, the outcome of one of its operations, the event's index among that operation's
-    /// events, and the event.
     Event(&'a RanEntry, &'a RanOperation, u32, &'a Event),
 }
 
-/// Builds the rows of one cut, and holds the values that they have in common.
 struct RowBuilder<'a> {
     decided: &'a Decided,
-    /// The network's address prefix.
     hrp: Hrp,
-    /// The network's fee for one payment.
     fee: Amount,
-    /// The time of the cut.
     time: String,
 }
 
 impl RowBuilder<'_> {
-    /// Converts one record to its row. A credit whose payer is in this shard was sent by one of the
-    /// shard's objects, so it becomes a `Row::Payment`. Any other credit has arrived from another
-    /// shard.
+    /// A credit whose payer is in this shard was sent by one of the shard's objects, so it becomes
+    /// a `Row::Payment`. Any other credit has arrived from another shard.
     fn row(&self, source: Source<'_>) -> Row {
         let (shard, epoch) = (self.decided.cut.header.shard, Decimal(self.decided.cut.epoch()));
         match source {
@@ -140,8 +130,6 @@ impl RowBuilder<'_> {
     /// object's reply has no memo, so its `memo` column holds the method's result or the kind of
     /// refusal.
     fn payment(&self, credit: &Credit) -> PaymentRow {
-        // `Declared` is a call without money, which also states its gas. `Answer` and `Refusal` are
-        // the two kinds of reply.
         let (kind, memo): (_, &[u8]) = match &credit.content {
             Content::Memo(memo) | Content::Declared(_, memo) if credit.payer.is_object() => {
                 (PaymentKind::Object, memo)

@@ -1,14 +1,12 @@
-//! Reads and encodes *segments*, the archive files that hold a range of one shard's epochs.
+//! Reads and encodes [`Segment`] files.
 //!
-//! A segment's *head* has the snapshot headers of its epochs, and the signatures that certify them.
-//! An epoch's *body* lists what its cut has decided, such as payments and log entries. The head is
-//! verified against the shard's genesis and committees (`Trust`), and each body against the head.
-//! Both are stored as *frames*, which are compressed values with a length prefix.
+//! The preface is verified against the shard's [`Trust`], and each epoch's [`Body`] against the
+//! preface.
 //!
 //! | part | bytes |
 //! | --- | --- |
-//! | the *mark*: magic bytes that end in the format's version | `smt segment 1` and a line feed |
-//! | the [`Head`] | one [`Frame`] |
+//! | a magic line that ends in the format's version | `smt segment 1` and a line feed |
+//! | the [`Preface`] | one [`Frame`] |
 //! | the body of each epoch in which something has happened | one frame each |
 //! | a checksum | BLAKE3 of all bytes before it |
 //!
@@ -19,7 +17,7 @@
 use crate::body::{Decided, Expected};
 use crate::error::{ArchiveError, Flaw};
 use crate::frame::{CUT_OFF, Frame, LENGTH_BYTES};
-use crate::head::{HEAD_BYTES_MAX, Head};
+use crate::preface::{PREFACE_BYTES_MAX, Preface};
 use crate::trust::Trust;
 use smt_ledger::history::Body;
 use std::collections::BTreeMap;
@@ -29,25 +27,25 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 /// The first bytes of a segment file.
-pub const MARK: &[u8] = b"smt segment 1\n";
+pub const MAGIC: &[u8] = b"smt segment 1\n";
 
-/// Reads and verifies the mark and the head at the beginning of a segment.
+/// Reads and verifies the magic line and the preface at the beginning of a segment.
 ///
 /// # Errors
-/// As for [`Frame::read`], or a wrapped `Flaw` that describes why the head is invalid.
-pub fn read_head(source: &mut dyn Read, trust: &Trust) -> io::Result<Head> {
-    let head: Head = Frame::read_first(source, MARK, HEAD_BYTES_MAX)?.unpack(HEAD_BYTES_MAX)?;
-    head.verify(trust)?;
-    Ok(head)
+/// As for [`Frame::read`], or a wrapped `Flaw` that describes why the preface is invalid.
+pub fn read_preface(source: &mut dyn Read, trust: &Trust) -> io::Result<Preface> {
+    let preface: Preface =
+        Frame::read_first(source, MAGIC, PREFACE_BYTES_MAX)?.unpack(PREFACE_BYTES_MAX)?;
+    preface.verify(trust)?;
+    Ok(preface)
 }
 
-/// Encodes the start of a segment file, which is the mark followed by `head`.
+/// Encodes the start of a segment file, which is the magic line followed by `preface`.
 #[must_use]
-pub fn beginning(head: &Head) -> Vec<u8> {
-    [MARK, Frame::pack(head).as_bytes()].concat()
+pub fn beginning(preface: &Preface) -> Vec<u8> {
+    [MAGIC, Frame::pack(preface).as_bytes()].concat()
 }
 
-/// A writer that hashes everything written, and appends the checksum at the end.
 pub(crate) struct ChecksumWriter<W> {
     output: W,
     hasher: blake3::Hasher,
@@ -63,7 +61,6 @@ impl<W: Write> ChecksumWriter<W> {
         self.output.write_all(bytes)
     }
 
-    /// Appends the checksum of everything written so far, and returns the underlying writer.
     pub(crate) fn finish(mut self) -> io::Result<W> {
         self.output.write_all(self.hasher.finalize().as_bytes())?;
         Ok(self.output)
@@ -82,20 +79,19 @@ impl Read for ReadAt<'_> {
     }
 }
 
-/// An open segment file with a verified head. It stays readable if the file is deleted.
+/// An open *segment*, the archive file for a [span](crate::span::Span) of one shard's epochs, with
+/// a verified preface. It stays readable if the file is deleted.
 #[derive(Debug)]
 pub struct Segment {
     path: PathBuf,
     file: File,
-    head: Head,
-    /// The file offset of each epoch's frame.
+    preface: Preface,
     offsets: BTreeMap<u64, u64>,
-    /// The file offset of the checksum.
     end: u64,
 }
 
 impl Segment {
-    /// Opens a file and verifies its head. It finds the offset of each body by following the
+    /// Opens a file and verifies its preface. It finds the offset of each body by following the
     /// frames' length prefixes, but reads none of the bodies.
     ///
     /// # Errors
@@ -105,11 +101,10 @@ impl Segment {
             (ArchiveError::file(path), ArchiveError::invalid(path.display()));
         let file = File::open(path).map_err(&unreadable)?;
         let mut source = ReadAt(&file, 0);
-        let head = read_head(&mut source, trust).map_err(&unreadable)?;
+        let preface = read_preface(&mut source, trust).map_err(&unreadable)?;
         let (mut offsets, mut end, size) =
             (BTreeMap::new(), source.1, file.metadata().map_err(&unreadable)?.len());
-        // The head determines which epochs have a body, and so how many frames follow.
-        for expected in Expected::all(&head) {
+        for expected in Expected::all(&preface) {
             let mut length = [0; LENGTH_BYTES];
             if end.saturating_add(LENGTH_BYTES as u64) > size {
                 return Err(invalid(CUT_OFF));
@@ -123,13 +118,13 @@ impl Segment {
         if end.saturating_add(blake3::OUT_LEN as u64) != size {
             return Err(invalid(Flaw::Malformed("it is cut off, or has bytes after its end")));
         }
-        Ok(Segment { path: path.to_owned(), file, head, offsets, end })
+        Ok(Segment { path: path.to_owned(), file, preface, offsets, end })
     }
 
-    /// Returns the segment's verified head.
+    /// Returns the segment's verified preface.
     #[must_use]
-    pub fn head(&self) -> &Head {
-        &self.head
+    pub fn preface(&self) -> &Preface {
+        &self.preface
     }
 
     /// Reads the frame of an epoch without verifying it. Returns `None` if the epoch's body is
@@ -139,7 +134,7 @@ impl Segment {
     /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
     pub fn frame(&self, epoch: u64) -> Result<Option<Frame>, ArchiveError> {
         let Some((offset, expected)) =
-            self.offsets.get(&epoch).zip(Expected::of(&self.head, epoch))
+            self.offsets.get(&epoch).zip(Expected::of(&self.preface, epoch))
         else {
             return Ok(None);
         };
@@ -152,9 +147,8 @@ impl Segment {
     /// # Errors
     /// [`ArchiveError`], which is `Missing` for an epoch of another segment.
     pub fn read(&self, epoch: u64) -> Result<Decided, ArchiveError> {
-        // `expected` has the hashes in the head that the body must match. `open` decodes a frame
-        // and checks it against them. An epoch without a frame must match the empty body.
-        let expected = Expected::of(&self.head, epoch).ok_or(ArchiveError::missing(epoch))?;
+        // An epoch without a frame must match the empty body.
+        let expected = Expected::of(&self.preface, epoch).ok_or(ArchiveError::missing(epoch))?;
         let decided = self
             .frame(epoch)?
             .map_or_else(|| expected.verify(Body::default()), |frame| expected.open(&frame));

@@ -1,23 +1,20 @@
-//! Arithmetic on *spans*, which are ranges of consecutive epochs. The archive uses spans to
-//! describe which epochs a file holds and which epochs are missing.
-//!
-//! The archive divides a shard's epochs into fixed *windows* of 256: epochs 1 to 256, 257 to 512,
-//! and so on. A file never holds epochs of more than one window.
+//! Arithmetic on ranges of epochs.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// The number of epochs in a window. The first window covers epochs 1 to 256, because epoch 0 is
-/// the genesis.
-pub const WINDOW_EPOCHS: u64 = 256;
+/// The number of epochs in a *volume*. The archive divides a shard's epochs into fixed volumes, and
+/// no file holds epochs of more than one. The first volume covers epochs 1 to 256, because epoch 0
+/// is the genesis.
+pub const VOLUME_EPOCHS: u64 = 256;
 
 /// A set of epochs, stored as ranges of consecutive epochs.
 pub type Epochs = rangemap::RangeInclusiveSet<u64>;
 
-/// The epochs from `first` to `last`, both included. The span is empty if `first` is greater than
-/// `last`.
+/// A *span*: the epochs from `first` to `last`, both included. The span is empty if `first` is
+/// greater than `last`.
 #[derive(
     Clone,
     Copy,
@@ -39,24 +36,24 @@ pub struct Span {
 }
 
 impl Span {
-    /// Returns the window that contains `epoch`.
+    /// Returns the volume that contains `epoch`.
     #[must_use]
-    pub fn window_of(epoch: u64) -> Span {
-        let before = (epoch.saturating_sub(1) / WINDOW_EPOCHS).saturating_mul(WINDOW_EPOCHS);
-        Span { first: before.saturating_add(1), last: before.saturating_add(WINDOW_EPOCHS) }
+    pub fn volume_of(epoch: u64) -> Span {
+        let before = (epoch.saturating_sub(1) / VOLUME_EPOCHS).saturating_mul(VOLUME_EPOCHS);
+        Span { first: before.saturating_add(1), last: before.saturating_add(VOLUME_EPOCHS) }
     }
 
-    /// Returns whether the span is exactly one window.
+    /// Returns whether the span is exactly one volume.
     #[must_use]
-    pub fn is_window(self) -> bool {
-        self == Span::window_of(self.first)
+    pub fn is_volume(self) -> bool {
+        self == Span::volume_of(self.first)
     }
 
-    /// Returns whether the span is non-empty and lies within one window, so that one file can hold
+    /// Returns whether the span is non-empty and lies within one volume, so that one file can hold
     /// it.
     #[must_use]
-    pub fn fits_window(self) -> bool {
-        (1..=self.last).contains(&self.first) && self.last <= Span::window_of(self.first).last
+    pub fn fits_volume(self) -> bool {
+        (1..=self.last).contains(&self.first) && self.last <= Span::volume_of(self.first).last
     }
 
     /// Returns the span as a range.

@@ -1,7 +1,6 @@
 //! Builds and verifies account statements. A statement lists everything that an account has paid
-//! and received between two cuts, with a proof that nothing is left out. It is built from the
-//! shard's archive files (`Folder`), and an auditor can verify it with only the genesis hash. The
-//! account must belong to a key, not to an object.
+//! and received between two cuts, with a proof that nothing is left out. An auditor can verify it
+//! with only the genesis hash. The account must belong to a key, not to an object.
 //!
 //! Account proofs under the opening and closing headers give the account's balance and next seq at
 //! both ends. Each line of the statement has a Merkle path that proves it is in the shard's
@@ -12,11 +11,10 @@
 //! 2. Every incoming amount is positive. So if the lines add up to the change of the balance, no
 //!    incoming payment is missing either.
 //!
-//! Headers are proven by *heads*. A head is a chain of consecutive snapshot headers, with a
-//! quorum's signatures of the last header and the hand-overs that lead to the signing committee.
+//! Each header is proven by a [`Preface`], as in a segment.
 //!
-//! A statement has one *part* for each network that its dates touch. An old network's keys may have
-//! leaked, so the paths of its lines lead to its last header, which the newest genesis names.
+//! A statement has one [`Part`] for each network that its dates touch. An old network's keys may
+//! have leaked, so the paths of its lines lead to its last header, which the newest genesis names.
 //!
 //! A statement file consists of the line `smt statement 1`, one uncompressed [`Frame`] with
 //! the [`Statement`], and a checksum.
@@ -25,8 +23,8 @@ use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
 use crate::folder::{Folder, ShouldContinue};
 use crate::frame::Frame;
-use crate::head::{Cut, Head};
 use crate::network::ArchivedNetwork;
+use crate::preface::{Cut, Preface};
 use crate::receipt::Paths;
 use crate::span::Span;
 use crate::trust::Trust;
@@ -41,8 +39,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::sync::Arc;
 
-/// The first bytes of a statement file, which name its format and version.
-const MARK: &[u8] = b"smt statement 1\n";
+const MAGIC: &[u8] = b"smt statement 1\n";
 
 /// A record that concerns the account.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -57,8 +54,6 @@ pub enum Movement {
 }
 
 impl Movement {
-    /// Returns all movements that concern `account` in `body`, which lists what one cut has
-    /// decided.
     fn all_of(body: &Body, account: Address) -> impl Iterator<Item = Movement> {
         let concerns_account = move |signed: &&SignedPayment| {
             signed.payment.payee == account || signed.payment.payer.address() == account
@@ -79,7 +74,6 @@ impl Movement {
             .chain(voids)
     }
 
-    /// Returns the seq of `account` that this movement used up, if any.
     fn seq_of(&self, account: Address) -> Option<Seq> {
         match self {
             Movement::Payment(SignedPayment { payment, .. }) => {
@@ -110,8 +104,6 @@ impl Movement {
         }
     }
 
-    /// Returns the key of the movement's leaf in the Merkle trie of its epoch's transactions.
-    /// `payer` is the statement's account, which is needed only for a void seq.
     fn key(&self, payer: Address) -> Key {
         match self {
             Movement::Payment(signed) => slot_key(&signed.payment.slot()),
@@ -120,8 +112,6 @@ impl Movement {
         }
     }
 
-    /// Returns whether `path` proves that the movement is in the history of the given cut. A
-    /// payment's signature is verified as well.
     fn is_proven(
         &self,
         payer: Address,
@@ -163,44 +153,41 @@ pub struct Line {
 pub struct Boundary {
     /// The epoch.
     pub epoch: u64,
-    /// A head that certifies the header of that epoch.
-    pub head: Head,
+    /// A preface that certifies the header of that epoch.
+    pub preface: Preface,
     /// The proof of the account under that epoch's header.
     pub proof: AccountProof,
 }
 
 impl Boundary {
-    /// Builds the proof of `account` at the cut to which `balances` belong, and takes the head that
-    /// certifies this cut from the archive. If the archive has the next cut, the head includes
-    /// it, which [`Boundary::is_last_before`] needs.
+    /// Proves `account` at the cut of `balances`. If the archive has the next cut, the preface
+    /// includes it, which [`Boundary::is_last_before`] needs.
     fn of(
         folder: &Folder,
         balances: &Balances,
         account: &Address,
     ) -> Result<Boundary, ArchiveError> {
         let (epoch, trie) = (balances.cut().epoch(), balances.trie().map_err(folder.invalid())?);
-        let head = match folder.segment_of(epoch.saturating_add(1)) {
-            Err(ArchiveError::Missing(_)) => folder.head_around(epoch)?,
-            next => next?.head().clone(),
+        let preface = match folder.segment_of(epoch.saturating_add(1)) {
+            Err(ArchiveError::Missing(_)) => folder.preface_around(epoch)?,
+            next => next?.preface().clone(),
         };
-        Ok(Boundary { epoch, head, proof: trie.account_proof(account) })
+        Ok(Boundary { epoch, preface, proof: trie.account_proof(account) })
     }
 
-    /// Returns whether the head proves that this cut is the last one before `time_us`. That takes
-    /// the next cut's header too. The statement must have passed [`Statement::verify`].
+    /// Returns whether the preface proves that this cut is the last one before `time_us`. That
+    /// takes the next cut's header too. The statement must have passed [`Statement::verify`].
     #[must_use]
     pub fn is_last_before(&self, time_us: u64, genesis: &Genesis) -> bool {
-        let own = self.head.cut(self.epoch);
-        let next = self.head.cut(self.epoch.saturating_add(1));
+        let own = self.preface.cut(self.epoch);
+        let next = self.preface.cut(self.epoch.saturating_add(1));
         own.is_some_and(|cut| cut.is_before(time_us, genesis))
             && next.is_some_and(|cut| cut.time_us() >= time_us)
     }
 
-    /// Verifies the head and the account proof. Returns the cut and the account's state after it.
-    /// An account that does not exist counts as having balance 0 and next seq 0.
     fn verify(&self, trust: &Trust, account: &Address) -> Result<(&Cut, Account), Flaw> {
-        self.head.verify(trust)?;
-        let cut = self.head.cut(self.epoch).ok_or(Flaw::Chain(self.epoch))?;
+        self.preface.verify(trust)?;
+        let cut = self.preface.cut(self.epoch).ok_or(Flaw::Chain(self.epoch))?;
         trust.check_kept(&cut.header)?;
         let proven =
             self.proof.verify(&cut.header, account).map_err(|_| Flaw::Accounts(self.epoch))?;
@@ -231,10 +218,10 @@ pub struct Part {
     pub closing: Boundary,
     /// The movements between the two cuts, ordered by epoch.
     pub lines: Vec<Line>,
-    /// Certified headers that prove the date of every line. Each day with lines gets one head for
-    /// the epoch of its first line and one for the epoch of its last. Cut times ascend, so all
+    /// Certified headers that prove the date of every line. Each day with lines gets one preface
+    /// for the epoch of its first line and one for the epoch of its last. Cut times ascend, so all
     /// lines between those two epochs fall on the same day.
-    pub dates: Vec<Head>,
+    pub dates: Vec<Preface>,
 }
 
 /// What a part needs to be verified if its network has been restarted.
@@ -276,7 +263,6 @@ pub struct ProvenLine<'a> {
     pub balance: i128,
 }
 
-/// Returns the start of the UTC day on which the cut was made, in microseconds since 1970.
 fn day_us(cut: &Cut) -> u64 {
     const DAY_US: u64 = 86_400_000_000;
     (cut.time_us() / DAY_US).saturating_mul(DAY_US)
@@ -320,7 +306,7 @@ impl Statement {
     /// Encodes the statement as the contents of a statement file.
     #[must_use]
     pub fn to_file(&self) -> Vec<u8> {
-        Frame::file_of(MARK, self)
+        Frame::file_of(MAGIC, self)
     }
 
     /// Reads a statement file, without verifying it.
@@ -328,7 +314,7 @@ impl Statement {
     /// # Errors
     /// As for [`Frame::read`].
     pub fn read(source: &mut dyn Read) -> io::Result<Statement> {
-        Frame::read_file(source, MARK)
+        Frame::read_file(source, MAGIC)
     }
 }
 
@@ -336,8 +322,7 @@ impl Part {
     /// Builds the part of `account` for the epochs of `span`.
     ///
     /// The two account proofs need all of the shard's accounts. So this function loads the last
-    /// checkpoint (a file with all accounts at one epoch) before `span`, and applies every later
-    /// cut. `should_continue` can cancel the work.
+    /// [checkpoint](crate::balances) before `span`, and applies every later cut.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
@@ -372,17 +357,16 @@ impl Part {
                 return Err(ArchiveError::Interrupted);
             }
         }
-        // To prove an epoch's date, take the head of its archive file, narrowed to that epoch.
-        let head_of = |epoch| {
+        let preface_of = |epoch| {
             folder
                 .segment_of(epoch)?
-                .head()
+                .preface()
                 .slice(Span { first: epoch, last: epoch })
                 .ok_or(ArchiveError::missing(epoch))
         };
         let dates = BTreeSet::from_iter(days.into_values().flatten())
             .into_iter()
-            .map(head_of)
+            .map(preface_of)
             .collect::<Result<_, _>>()?;
         let closing = Boundary::of(folder, &balances, &account)?;
         let ended = last.map(|last| Ended { genesis: folder.genesis().to_bytes(), last });
@@ -398,8 +382,8 @@ impl Part {
         if account.is_object() || self.opening.epoch > self.closing.epoch {
             return Err(Flaw::Statement("it is not for a key, or it closes before it opens"));
         }
-        // Verify the closing head first, because its hand-overs may reveal that the opening head is
-        // signed by the wrong committee.
+        // Verify the closing preface first, because its hand-overs may reveal that the opening
+        // preface is signed by the wrong committee.
         let closing = self.closing.verify(trust, &account)?;
         let opening = self.opening.verify(trust, &account)?;
         let last = self.ended.as_ref().map(|ended| &ended.last);
@@ -450,14 +434,12 @@ impl Part {
         Ok(Proven { fee: trust.fee, opening, closing, lines })
     }
 
-    /// Verifies the heads in `dates`, and returns a map from their epochs to the start of each
-    /// epoch's day.
     fn days(&self, trust: &Trust) -> Result<BTreeMap<u64, u64>, Flaw> {
-        let day = |head: &Head| {
-            head.verify(trust)?;
+        let day = |preface: &Preface| {
+            preface.verify(trust)?;
             Ok((
-                head.span.first,
-                day_us(head.cut(head.span.first).ok_or(Flaw::Chain(head.span.first))?),
+                preface.span.first,
+                day_us(preface.cut(preface.span.first).ok_or(Flaw::Chain(preface.span.first))?),
             ))
         };
         self.dates.iter().map(day).collect()

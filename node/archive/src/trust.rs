@@ -3,9 +3,6 @@
 //! Archive files may come from anybody, so a reader starts by trusting only the shard's genesis
 //! committee. Each file carries the hand-overs that lead from that committee to the one that has
 //! signed the file's last header.
-//!
-//! A *succession* is a shard's verified chain of committees from the genesis on. A committee has
-//! *closed* once it has handed over to the next.
 
 use crate::error::Flaw;
 use smt_base::lock;
@@ -26,15 +23,12 @@ pub struct Trust {
     pub fee: Amount,
     /// The shard's last header, if its network has been restarted.
     pub last: Option<LastHeader>,
-    /// The shard's committee at genesis.
     first: Arc<Committee>,
-    /// The longest succession seen so far. A header is rejected if this succession assigns its
-    /// epoch to a different committee than the one that signed it.
+    /// The longest succession seen so far.
     known: Mutex<Succession>,
     /// The succession of the last verified header. Most files have the same hand-overs as the
-    /// previous file, so this cache avoids verifying the hand-overs again.
+    /// previous file, so this cache avoids verifying them again.
     cached: Mutex<Succession>,
-    /// Verifies all signatures.
     pub(crate) checker: Box<dyn Checker>,
 }
 
@@ -78,9 +72,9 @@ impl Trust {
         }
     }
 
-    /// Returns whether the committee of this header is known to have closed. A closed committee's
-    /// keys may have leaked, so its signatures prove less than a chain of headers that leads to a
-    /// later committee.
+    /// Returns whether the committee of this header is known to have closed, by a hand-over or a
+    /// restart. A closed committee's keys may have leaked, so its signatures prove less than a
+    /// chain of headers that leads to a later committee.
     #[must_use]
     pub fn has_closed(&self, header: &SnapshotHeader) -> bool {
         self.last.is_some() || lock(&self.known).hand_over_after(header.epoch).is_some()

@@ -1,16 +1,13 @@
-//! Downloads archive files from a *mirror*, a plain web server that publishes an archive's
-//! directory. Nodes use mirrors to fetch missing epochs, and so does `smt-node archive fetch`.
+//! Downloads archive files from a [`Mirror`].
 //!
-//! A *segment* is a file with a range of one shard's epochs, and begins with a *head* that has
-//! their certified headers. A *checkpoint* is a file with all accounts at one epoch. A mirror is
-//! not trusted, so both kinds of file are verified before they are added to the local archive
-//! (`Folder`).
+//! A mirror is not trusted, so its files are verified before they are added to the local
+//! [`Folder`].
 
 use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
 use crate::folder::{Folder, GENESIS, ShouldContinue};
-use crate::head::Head;
 use crate::listing::{INDEX, Listing, checkpoint_name, segment_name};
+use crate::preface::Preface;
 use crate::span::Span;
 use smt_base::durable::read_from;
 use smt_client::EndpointUrl;
@@ -29,11 +26,10 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 /// The time limit for a large file. A segment of a busy shard has several hundred megabytes.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(1800);
 
-/// An HTTP client for one published archive.
+/// An HTTP client for a *mirror*, a plain web server that publishes an archive's directory.
 #[derive(Clone, Debug)]
 pub struct Mirror {
     url: EndpointUrl,
-    /// The subfolder of the network whose files are wanted.
     subfolder: String,
     agent: ureq::Agent,
 }
@@ -72,18 +68,18 @@ impl Mirror {
     pub fn listing(&self, shard: ShardAddress) -> Result<Option<Listing>, ArchiveError> {
         let url = self.url_of(shard, INDEX);
         let Some(bytes) = self.get_all(&url, INDEX_BYTES_MAX, TIMEOUT)? else { return Ok(None) };
-        // A segment never crosses the boundary between two blocks of 256 epochs (*windows*). Refuse
-        // a list that claims otherwise for any of its partial segments (`pieces`).
+        // A segment never crosses the boundary between two volumes, so refuse a list that claims
+        // otherwise.
         let listing = serde_json::from_slice(&bytes)
             .ok()
-            .filter(|listing: &Listing| listing.pieces.iter().all(|piece| piece.fits_window()));
+            .filter(|listing: &Listing| listing.pieces.iter().all(|piece| piece.fits_volume()));
         listing
             .map(Some)
             .ok_or_else(|| ArchiveError::invalid(url)(Flaw::Malformed("it is no list of segments")))
     }
 
-    /// Copies one segment into `folder`. `accept` sees the segment's head first and may refuse the
-    /// segment. `should_continue` can cancel the download.
+    /// Copies one segment into `folder`. `accept` sees the segment's preface first and may refuse
+    /// the segment.
     ///
     /// # Errors
     /// [`ArchiveError`], in which case the folder is unchanged.
@@ -92,11 +88,11 @@ impl Mirror {
         folder: &Folder,
         span: Span,
         should_continue: ShouldContinue<'_>,
-        accept: impl FnOnce(&Head) -> Result<(), Flaw>,
+        accept: impl FnOnce(&Preface) -> Result<(), Flaw>,
     ) -> Result<Span, ArchiveError> {
         let url = self.url_of(folder.trust().shard(), &segment_name(span));
-        let accept = |head: &Head| {
-            if head.span == span { accept(head) } else { Err(Flaw::OtherSpan(head.span)) }
+        let accept = |preface: &Preface| {
+            if preface.span == span { accept(preface) } else { Err(Flaw::OtherSpan(preface.span)) }
         };
         folder.copy(
             &mut io::BufReader::new(self.get(&url, DOWNLOAD_TIMEOUT)?),
@@ -119,13 +115,10 @@ impl Mirror {
             .save(folder)
     }
 
-    /// Returns the URL of the file `name` in the folder of `shard`.
     fn url_of(&self, shard: ShardAddress, name: &str) -> String {
         self.url.join(&format!("{}{shard}/{name}", self.subfolder))
     }
 
-    /// Downloads a whole file into memory, and fails if it has more than `bytes_max` bytes. Returns
-    /// `None` if it does not exist.
     fn get_all(
         &self,
         url: &str,
@@ -140,8 +133,7 @@ impl Mirror {
         }
     }
 
-    /// Sends a GET request, and returns a reader for the response's body, which must arrive within
-    /// `timeout`. A missing file is reported as an I/O error of the kind `NotFound`.
+    /// A missing file is reported as an I/O error of the kind `NotFound`.
     fn get(&self, url: &str, timeout: Duration) -> Result<impl Read + use<>, ArchiveError> {
         let mut request = self.agent.get(url);
         if let Some(authorization) = self.url.authorization() {

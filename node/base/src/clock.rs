@@ -17,11 +17,8 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Instant, UNIX_EPOCH};
 
-/// How far this clock may be ahead of the system clock, in microseconds. A smaller lead is absorbed
-/// by running at half speed. With a larger lead, this clock must be set back.
 const LEAD_US_MAX: u64 = 10_000_000;
 
-/// When the clock was first read.
 static FIRST_READ: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 /// The clock's base, in microseconds since 1970. The current time is this value plus half of the
@@ -87,14 +84,10 @@ pub fn set_back() {
     BASE_US.store(0, Ordering::Relaxed);
 }
 
-/// Returns the system clock's time, in microseconds since 1970.
 fn system_us() -> u64 {
     u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_micros()).unwrap_or(u64::MAX / 2)
 }
 
-/// Returns the system time, unless the system clock was set back. In that case the result advances
-/// from the earlier readings at half speed, until the system clock catches up. `BASE_US` explains
-/// the formula.
 fn follow_system_clock(base_us: &AtomicU64, system_us: u64, monotonic_us: u64) -> u64 {
     let half_us = monotonic_us / 2;
     let wanted_us = system_us.saturating_sub(half_us);

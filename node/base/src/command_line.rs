@@ -30,8 +30,6 @@ fn without_secrets(mut error: clap::Error) -> clap::Error {
     error
 }
 
-/// Makes `command` and all its subcommands treat an empty environment variable as unset, and leave
-/// the values of variables out of their help.
 fn with_rules_for_variables(command: Command) -> Command {
     let adjust = |arg: Arg| match arg.get_env().and_then(std::env::var_os) {
         Some(value) if value.is_empty() => arg.env(None::<&str>),

@@ -1,13 +1,12 @@
 //! Loads a command's settings from four sources: defaults, a TOML file, `SMT_*` environment
 //! variables and flags. A later source overrides an earlier one.
 //!
-//! Each value remembers its source. Error messages, `smt-node config show --origin` and
-//! `smt-node dev --print-config` display it. An unknown key in a file is an error.
+//! Each value remembers its source, for error messages. An unknown key in a file is an error.
 //!
-//! A setting is identified by its *key path*, such as `epoch_ms`, or `rpc.batch_calls_max` for a
-//! key in the TOML table `rpc`. Its environment variable is that path in upper case, with
-//! underscores and the prefix `SMT_`: `SMT_EPOCH_MS`, `SMT_RPC_BATCH_CALLS_MAX`. In a variable,
-//! commas separate the items of a list. An empty variable counts as unset.
+//! A setting is identified by its key path, such as `epoch_ms`, or `rpc.batch_calls_max` for a key
+//! in the TOML table `rpc`. Its environment variable is that path in upper case, with underscores
+//! and the prefix `SMT_`: `SMT_EPOCH_MS`, `SMT_RPC_BATCH_CALLS_MAX`. In a variable, commas separate
+//! the items of a list. An empty variable counts as unset.
 //!
 //! The environment is shared with other commands and programs. So an unknown variable is an error
 //! only if it is probably a mistyped setting of this command. Other unknown variables are
@@ -25,10 +24,8 @@ use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-/// The maximum size of a configuration file, in bytes.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// The prefix of all environment variables that hold settings.
 const PREFIX: &str = "SMT_";
 
 /// Variables that commands read for other purposes, and that must not be mistaken for settings.
@@ -119,20 +116,17 @@ pub enum ConfigError {
     },
 }
 
-/// One source of settings: its values as nested tables, and its name in messages.
 struct Layer {
     origin: String,
     values: Dict,
 }
 
 impl Layer {
-    /// Creates a layer that sets only the key at `path`.
     fn one(origin: String, path: &str, value: Value) -> Layer {
         Layer { origin, values: nest(path, value) }
     }
 }
 
-/// Lets the `figment` library merge the layers, and remember which layer each value came from.
 impl Provider for Layer {
     fn metadata(&self) -> Metadata {
         Metadata::named(self.origin.clone())
@@ -143,7 +137,6 @@ impl Provider for Layer {
     }
 }
 
-/// Converts a key path and its value to nested tables: `a.b` becomes `{a: {b: value}}`.
 fn nest(path: &str, value: Value) -> Dict {
     match path.split_once('.') {
         Some((table, rest)) => Dict::from([(table.to_owned(), nest(rest, value).into())]),
@@ -155,7 +148,6 @@ fn nest(path: &str, value: Value) -> Dict {
 #[derive(Clone, Debug)]
 pub struct Layered<S> {
     settings: S,
-    /// The merged sources, which are kept to look up where a value came from.
     figment: Figment,
     ignored: Vec<String>,
 }
@@ -239,7 +231,6 @@ impl<S: Settings> Layered<S> {
                 serde_json::Value::Null => format!("# {name} is not set"),
                 value => format!("{name} = {value}"),
             };
-            // Writing to a string cannot fail.
             if with_origins {
                 writeln!(text, "{line:<40} # {}", self.origin(path)).unwrap_or_default();
             } else {
@@ -253,12 +244,10 @@ impl<S: Settings> Layered<S> {
     }
 }
 
-/// A function that returns whether a string is a valid item of a list setting.
 type ItemValidator = fn(&str) -> bool;
 
-/// The list settings of the RPC endpoint, each with its key path, a check for its items, and the
-/// message for an invalid item. Without the check, a mistyped host or address would never match any
-/// request, and nobody would notice.
+/// The endpoint's list settings, each with a check for its items. Without the check, a mistyped
+/// host or address would never match any request, and nobody would notice.
 const ENDPOINT_LISTS: [(&str, ItemValidator, &str); 4] = [
     (
         "rpc.allowed_hosts",
@@ -284,9 +273,6 @@ const ENDPOINT_LISTS: [(&str, ItemValidator, &str); 4] = [
     ),
 ];
 
-/// Checks the RPC endpoint's settings, which are in the table `rpc`. Each list must have valid
-/// items, and each number must be positive. Only the two settings of the rate limit may be 0, and a
-/// rate of 0 means no limit.
 fn check_endpoint<S: Settings>(settings: &S) -> Result<(), Broken> {
     let may_be_zero = ["rpc.rate_per_s", "rpc.rate_burst_ms"];
     for (path, value) in flat(settings).into_iter().filter(|(path, _)| path.starts_with("rpc.")) {
@@ -324,13 +310,10 @@ pub fn flat<S: Serialize>(settings: &S) -> Vec<(String, serde_json::Value)> {
     found
 }
 
-/// Returns all key paths with their default values, which serve as examples of each key's type.
 fn keys<S: Settings>() -> BTreeMap<String, serde_json::Value> {
     flat(&S::default()).into_iter().collect()
 }
 
-/// Reads a TOML configuration file as a layer. A key that is not in `known` is an error, which
-/// suggests a similar key if there is one.
 fn read_file(
     file: &Path,
     known: &BTreeMap<String, serde_json::Value>,
@@ -359,7 +342,6 @@ fn read_file(
             known.keys().any(|key| key.split_once('.').is_some_and(|(table, _)| table == name))
         };
         let unknown_key = match value {
-            // Report an unknown table by its own name.
             toml::Value::Table(_) if !is_table(name) => Some(name.clone()),
             toml::Value::Table(_) => paths.into_iter().find(|path| !known.contains_key(path)),
             _ => paths.into_iter().find(|path| !known.contains_key(path) && !is_table(path)),
@@ -386,8 +368,6 @@ fn is_size(key: &str) -> bool {
     key.contains("bytes")
 }
 
-/// Replaces each size string in a file's settings, such as `"12GiB"`, with its number of bytes.
-/// `origin` names the file in errors.
 fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
     for (key, value) in table {
         match value {
@@ -408,9 +388,6 @@ fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Returns one layer for each environment variable that is a setting, and the names of the `SMT_*`
-/// variables that are ignored. Each value is parsed as the type of its setting's default in
-/// `known`.
 fn read_variables(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
     known: &BTreeMap<String, serde_json::Value>,
@@ -477,7 +454,6 @@ fn read_variables(
 /// name. It also matches if it lacks a suffix such as the unit (`SMT_EPOCH` for `SMT_EPOCH_MS`), or
 /// has a command's name in front (`SMT_DEV_EPOCH_MS`).
 fn suggest_name<'a>(name: &str, known: impl IntoIterator<Item = &'a String>) -> Option<String> {
-    /// The number of letters from which a name counts as long.
     const LONG: usize = 8;
     let letters = |name: &str| {
         name.strip_prefix(PREFIX).unwrap_or(name).replace(['_', '.', '-'], "").to_uppercase()
@@ -508,9 +484,7 @@ pub fn variables<S: Settings>() -> Vec<String> {
 }
 
 /// Returns whether this is a variable that Kubernetes or Docker sets for a service. Such a variable
-/// can begin with `SMT_`, but is not a setting. For a service called `smt-node`, these variables
-/// are `SMT_NODE_SERVICE_HOST`, `SMT_NODE_SERVICE_PORT` (also with the port's name),
-/// `SMT_NODE_PORT` and `SMT_NODE_PORT_9400_TCP` (also with `_ADDR`, `_PORT`, `_PROTO`).
+/// can begin with `SMT_`, but is not a setting.
 fn is_service(name: &str, value: &str) -> bool {
     let is_link = ["tcp://", "udp://", "sctp://"].iter().any(|scheme| value.starts_with(scheme));
     let of_port = name.rsplit_once("_PORT_").is_some_and(|(_, rest)| {
@@ -534,7 +508,6 @@ pub fn variable(path: &str) -> String {
     format!("{PREFIX}{}", path.replace('.', "_").to_uppercase())
 }
 
-/// Converts figment's first type error into an error that names the key and its source.
 fn to_config_error(error: figment::Error) -> ConfigError {
     let origin = error
         .metadata

@@ -1,14 +1,10 @@
 //! Writes files atomically and durably: after a crash or a power cut, a file has either its
-//! complete new content or its previous state. The module also has helpers for bounded reads, and
-//! for checking the owners and permissions of files.
+//! complete new content or its previous state.
 //!
 //! A file is written under a temporary name in the same directory, and synced. It then gets its
 //! final name, and the directory is synced. To give the file its name, [`create`] uses a hard link.
 //! That fails if the name exists, so two processes never overwrite each other's file. [`replace`]
 //! uses a rename. A crash leaves at most a temporary file, which [`sweep`] removes.
-//!
-//! The calls of `step` mark the points at which tests can simulate a crash. Outside tests they have
-//! no effect.
 
 use crash::step;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -19,7 +15,6 @@ use std::path::{Path, PathBuf};
 /// Prefix of temporary files.
 pub const TEMPORARY: &str = ".tmp-";
 
-/// Mode of written files: only the owner can read and write.
 const FILE_MODE: u32 = 0o600;
 
 /// Creates `path` and its missing parents, accessible only to the owner, and syncs the parent
@@ -154,8 +149,7 @@ pub fn read_from(source: impl Read, max: usize) -> io::Result<Vec<u8>> {
 pub const MOUNTED_SECRETS: &str = "SMT_MOUNTED_SECRETS";
 
 /// Returns the permission bits that a file or directory grants to users other than its owner, or 0
-/// for pipes and terminals. Callers use this to detect secrets that other users can access. With
-/// [`MOUNTED_SECRETS`], a file's read permission is ignored.
+/// for pipes and terminals. With [`MOUNTED_SECRETS`], a file's read permission is ignored.
 ///
 /// # Errors
 /// An error of the file system.
@@ -183,7 +177,6 @@ pub fn sweep(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the directory that contains `path`, which is `.` for a bare file name.
 fn parent_of(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -191,8 +184,6 @@ fn parent_of(path: &Path) -> &Path {
     }
 }
 
-/// Writes `bytes` to a new, randomly named file in the directory of `path`, and syncs it. Returns
-/// the path of that temporary file.
 fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     let mut nonce = [0u8; 8];
     getrandom::fill(&mut nonce).map_err(io::Error::other)?;
@@ -210,20 +201,13 @@ fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     Ok(temporary)
 }
 
-/// The points at which a crash can interrupt writing a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// The temporary file exists and is empty.
     Opened,
-    /// Half of the bytes are written.
     HalfWritten,
-    /// All bytes are written and synced under the temporary name.
     Written,
-    /// The file has its final name, but the directory is not yet synced.
     Named,
-    /// The temporary name is removed.
     Cleaned,
-    /// The directory is synced, so the write is complete.
     Synced,
 }
 
@@ -235,8 +219,6 @@ pub mod crash {
     use std::io;
 
     thread_local! {
-        /// How many more steps succeed before the simulated crash, or `None` if no crash is
-        /// planned.
         static COUNTDOWN: Cell<Option<u32>> = const { Cell::new(None) };
     }
 
@@ -246,8 +228,8 @@ pub mod crash {
         COUNTDOWN.set(steps);
     }
 
-    /// Marks the crash point `at`. Returns an error if a test's countdown has run out, so that the
-    /// caller abandons its write as if the process had crashed.
+    /// Returns an error if a test's countdown has run out, so that the caller abandons its write as
+    /// if the process had crashed.
     pub(super) fn step(at: Step) -> io::Result<()> {
         match COUNTDOWN.get() {
             Some(0) => Err(io::Error::other(format!("crash at {at:?}"))),

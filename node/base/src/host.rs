@@ -1,6 +1,4 @@
-//! Parses and formats host names, IP addresses, IP networks and libp2p multiaddrs, for the node's
-//! settings, its connections to peers and its RPC endpoint. In this file, a *network* is an IP
-//! prefix such as `10.0.0.0/8`.
+//! Parses and formats host names, IP addresses, IP networks and libp2p multiaddrs.
 
 use ipnet::IpNet;
 use smt_gossip::Multiaddr;

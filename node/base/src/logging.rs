@@ -1,10 +1,6 @@
 //! Sets up the process's diagnostic log, which goes to standard error. The log is plain text on a
 //! terminal, and otherwise has one JSON object per line. Operators can change its filter while the
 //! process runs.
-//!
-//! A node must keep running even if nobody reads its log, but writing to a full pipe would block.
-//! So once the node has called [`detach`](crate::stderr::detach), a separate thread writes the
-//! lines, and lines that do not fit into its queue are dropped and counted.
 
 use crate::output::{escaped, one_line};
 use crate::stderr::Stderr;
@@ -15,10 +11,8 @@ use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::fmt::format::debug_fn;
 use tracing_subscriber::reload::{Error, Handle};
 
-/// A function that replaces the filter of the running log.
 type ReloadFilter = Box<dyn Fn(EnvFilter) -> Result<(), Error> + Send + Sync>;
 
-/// The function that replaces the filter, and the text of the current filter. `set_up` sets both.
 static LOG: OnceLock<(ReloadFilter, Mutex<String>)> = OnceLock::new();
 
 /// Why the filter cannot be changed.
@@ -61,7 +55,6 @@ pub fn set_up(filter: &str) -> Result<(), ParseError> {
     Ok(())
 }
 
-/// A writer to standard error that escapes control characters in whole lines of JSON.
 struct Escaped;
 
 impl Write for Escaped {
@@ -86,8 +79,6 @@ pub fn change(filter: &str) -> Result<String, FilterError> {
     Ok(std::mem::replace(&mut current, filter.to_owned()))
 }
 
-/// Stores the logger's reload handle and its initial filter in `LOG`, so that `change` can replace
-/// the filter later.
 fn store_reload_handle<S: 'static>(handle: Handle<EnvFilter, S>, filter: &str)
 where
     Handle<EnvFilter, S>: Send + Sync,
@@ -97,8 +88,6 @@ where
     drop(LOG.set((change, Mutex::new(filter.to_owned()))));
 }
 
-/// Parses a log filter. Unless the filter mentions `libp2p`, this adds directives that silence the
-/// noisiest networking libraries.
 fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
     // gossipsub warns whenever several replicas publish the same header, which is normal. The other
     // libraries log a line for each excess stream or frame, which would let any peer fill the disk.

@@ -1,5 +1,4 @@
-//! Prints the result of an `smt-node` command and determines its exit code. The result is either
-//! human-readable text, or one line of JSON for scripts.
+//! Prints the result of an `smt-node` command and determines its exit code.
 //!
 //! Commands print texts that come from other users and from endpoints, and a terminal would obey
 //! any control characters in them. So everything is printed through this module, which escapes
@@ -35,9 +34,9 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// An outcome, such as that of a payment, that must be reported to the user once. The wallet
-/// implements this trait to close the payment's request id. That happens only after
-/// the output has been written, so a crash cannot hide an outcome from the user.
+/// An outcome, such as that of a payment, that must be reported to the user once. It is recorded as
+/// reported only after the output has been written, so a crash cannot hide an outcome from the
+/// user.
 pub trait Reported: fmt::Debug {
     /// Records that the outcome has been reported.
     ///
@@ -152,8 +151,7 @@ pub fn chain(error: &dyn std::error::Error) -> String {
 /// Prints a command's outcome and returns the exit code.
 ///
 /// A report goes to standard output. A failure goes to standard error, or to standard output if it
-/// is printed as JSON. If the output contains a payment's outcome, the wallet then records that
-/// outcome as reported.
+/// is printed as JSON.
 pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     let (exit, reported, written) = match outcome {
         Ok(Report { human, json, reported }) => {
@@ -194,7 +192,6 @@ pub fn say(text: &str) {
     }
 }
 
-// Whether this thread is inside `quietly`.
 thread_local!(static IS_QUIET: Cell<bool> = const { Cell::new(false) });
 
 /// Runs `work` and discards everything that it prints with [`say`]. Use it only for steps that
@@ -289,8 +286,6 @@ pub(crate) fn escaped(text: &str) -> String {
     shown
 }
 
-/// Formats a command's output as one line of JSON, with the field `ok` for its success. The fields
-/// of an object are placed beside `ok`, and any other value goes into the field `result`.
 fn json_line(ok: bool, value: Value) -> String {
     let mut object = Map::new();
     object.insert("ok".into(), ok.into());
@@ -303,8 +298,6 @@ fn json_line(ok: bool, value: Value) -> String {
     json!(object).to_string()
 }
 
-/// Writes `text` with its control characters escaped, adds a final line feed if it has none, and
-/// flushes. Writes nothing for an empty text.
 fn write_line(to: &mut dyn Write, text: &str) -> io::Result<()> {
     if text.is_empty() {
         return to.flush();

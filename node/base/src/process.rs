@@ -9,9 +9,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// The limit on open files that the process requests. The system's hard limit may be lower.
 const OPEN_FILES_WANTED: u64 = 65_536;
-/// The time limit for a regular shutdown.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-/// The extra time after `STOP_TIMEOUT` before a watchdog thread aborts the process.
 const ABORT_DELAY: Duration = Duration::from_secs(2);
 
 /// Returns half the number of cores, rounded up. This is the thread count for a runtime that shares
@@ -97,7 +95,6 @@ pub fn forbid_core_dumps() {
 /// Another stop signal during the shutdown aborts the process at once. That is safe, because a node
 /// recovers from an abort as it does from a power failure.
 pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
-    // This watchdog thread aborts the process even if the async runtime is blocked.
     std::thread::spawn(|| {
         std::thread::sleep(STOP_TIMEOUT.saturating_add(ABORT_DELAY));
         say("the shutdown took too long and was cut short; all confirmed data is on disk");
@@ -124,15 +121,12 @@ pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
 pub struct Interrupts {
     interrupt: Signal,
     terminate: Signal,
-    /// The stream of SIGHUP, or `None` if that signal never stops this process.
     hangup: Option<Signal>,
-    /// Whether SIGHUP stops the process only if its terminal is gone.
     is_service: bool,
 }
 
 /// Returns whether the process was started with SIGHUP ignored, as under `nohup`. In that case we
-/// install no handler, because a handler would make the signal stop the process again. Always
-/// returns `false` on systems other than Linux.
+/// install no handler, because a handler would make the signal stop the process again.
 fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));

@@ -1,6 +1,5 @@
-//! Reads how much CPU time, memory and file descriptors this process uses, for a node's metrics and
-//! for reports on the cost of a proof. The values come from `/proc`, so most of them are available
-//! only on Linux.
+//! Reads how much CPU time, memory and file descriptors this process uses. The values come from
+//! `/proc`, so most of them are available only on Linux.
 
 use procfs_core::FromRead as _;
 use procfs_core::process::Stat;
@@ -84,16 +83,12 @@ pub fn thread_cpu_s() -> Vec<(String, f64)> {
 /// A thread's start time and id. The id alone is not unique, because the kernel reuses ids.
 type Thread = (u64, i32);
 
-/// The CPU ticks of each running thread, grouped by thread name.
 type Running = BTreeMap<String, BTreeMap<Thread, u64>>;
 
-/// The counters for each thread name. The counter at index 1 has the label `name-2`, and so on.
 #[derive(Default)]
 struct ThreadCounts(BTreeMap<String, Vec<ThreadCount>>);
 
-/// The CPU time that has been counted under one label.
 struct ThreadCount {
-    /// The newest thread that has had this label, and its ticks.
     thread: Thread,
     ticks: u64,
     /// The total ticks of the earlier threads that had this label.
@@ -101,9 +96,6 @@ struct ThreadCount {
 }
 
 impl ThreadCounts {
-    /// Adds a new reading of the running threads to the counters, and returns every label with its
-    /// total CPU seconds. A new thread reuses the counter of an exited thread with the same name,
-    /// if there is one.
     fn update(&mut self, running: Running) -> Vec<(String, f64)> {
         for (name, mut threads) in running {
             let (counts, mut ended) = (self.0.entry(name).or_default(), Vec::new());

@@ -10,19 +10,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-/// The maximum number of lines that may wait to be written to standard error.
 const QUEUE_LINES: usize = 4_096;
 
-/// The maximum time that [`flush`] waits for the queue to drain.
 const FLUSH_MAX: Duration = Duration::from_millis(500);
 
 static QUEUE: OnceLock<SyncSender<Vec<u8>>> = OnceLock::new();
-/// The number of lines that have been queued but not yet written.
 static QUEUED: AtomicU64 = AtomicU64::new(0);
 static DROPPED: AtomicU64 = AtomicU64::new(0);
 
-/// Starts the thread that writes to standard error. Afterwards, neither the log nor
-/// [`say`](crate::output::say) blocks on standard error.
+/// Starts the thread that writes to standard error.
 ///
 /// # Errors
 /// The thread cannot be started.

@@ -1,5 +1,5 @@
 //! Measures what it costs to generate a zero-knowledge proof: the elapsed time of each stage, the
-//! CPU time, and the peak memory. The commands that generate proofs report the result.
+//! CPU time, and the peak memory.
 
 use crate::resources::Process;
 use serde::Serialize;
@@ -37,7 +37,6 @@ pub struct Cost {
     pub memory_max_bytes: u64,
 }
 
-/// Returns the CPU seconds of the process plus those of its exited child processes.
 fn cpu_s(process: &Process) -> f64 {
     process.cpu_s.unwrap_or_default() + process.children_cpu_s.unwrap_or_default()
 }

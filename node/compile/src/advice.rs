@@ -18,15 +18,12 @@ const CLOCK_WARNING: &str = "the module calls `SystemTime::now` or `Instant::now
 /// The panic message that the standard library links into a module that reads the clock.
 const CLOCK_PANIC_MESSAGE: &[u8] = b"time not implemented on this platform";
 
-/// Returns warnings about a module that a network would accept, but that may fail when it runs.
 pub(crate) fn warnings(module: &[u8]) -> impl Iterator<Item = &'static str> {
     let has_clock =
         module.windows(CLOCK_PANIC_MESSAGE.len()).any(|bytes| bytes == CLOCK_PANIC_MESSAGE);
     has_clock.then_some(CLOCK_WARNING).into_iter()
 }
 
-/// Returns `refusal`, the ledger's reason for refusing `module`, followed by the likely causes and
-/// how to fix them.
 pub(crate) fn refused(module: &[u8], refusal: &str) -> String {
     let mut lines = vec![refusal.to_owned()];
     // A network provides only the host functions in the import namespace `smt`.
@@ -54,8 +51,6 @@ pub(crate) fn refused(module: &[u8], refusal: &str) -> String {
     lines.join("\n")
 }
 
-/// Returns advice to append to the error of a failed build, or an empty string if the compiler's
-/// `messages` point to no known cause.
 pub(crate) fn failed(messages: &str) -> String {
     let wants_randomness =
         ["getrandom", "source of randomness"].iter().any(|words| messages.contains(words));

@@ -1,8 +1,5 @@
-//! Runs cargo to compile a shared object's program to a WebAssembly module.
-//!
-//! A *unit* is one compiled library, macro crate or build script. Cargo's JSON messages tell us
-//! which units it compiled, and which it reused from an earlier build. We also collect the source
-//! files of each unit, so that `record.rs` can detect a reused unit that is out of date.
+//! Runs cargo to compile a shared object's program to a WebAssembly module, and reads from its JSON
+//! messages which [`Unit`]s it compiled or reused.
 
 use crate::flags;
 use crate::toolchain::{self, TARGET};
@@ -24,13 +21,9 @@ const PROFILE: [&str; 7] = [
     "debug = false",
 ];
 
-/// Cargo, set up for one program.
 pub(crate) struct Cargo {
-    /// The absolute path of the program's package.
     folder: PathBuf,
-    /// The root of the program's workspace.
     root: PathBuf,
-    /// The flags that cargo passes to rustc.
     flags: Vec<String>,
     /// The output folder. It is a separate subfolder of the project's target folder, so the user's
     /// own cargo builds do not write to it.
@@ -44,20 +37,17 @@ pub(crate) struct Cargo {
 /// registry or a git commit cannot change.
 #[derive(Default)]
 pub(crate) struct Run {
-    /// The path of the compiled module, or `None` if the run failed.
+    /// `None` if the run failed.
     pub(crate) module: Option<PathBuf>,
-    /// The compiler's errors and warnings, formatted for the user.
     pub(crate) messages: String,
     pub(crate) units: Vec<Unit>,
     /// The folders of all local packages, including those that failed to compile.
     pub(crate) packages: BTreeSet<PathBuf>,
 }
 
-/// A library, a macro crate or a build script.
+/// A *unit* is one thing that cargo compiles: a library, a macro crate or a build script.
 pub(crate) struct Unit {
-    /// Cargo's id of the unit's package.
     pub(crate) package: String,
-    /// The package's folder.
     pub(crate) folder: PathBuf,
     /// The file that the unit is compiled to.
     pub(crate) file: PathBuf,
@@ -68,14 +58,12 @@ pub(crate) struct Unit {
     pub(crate) sources: BTreeSet<PathBuf>,
 }
 
-/// The fields that we need from the output of `cargo metadata`.
 #[derive(Deserialize)]
 struct Metadata {
     target_directory: PathBuf,
     workspace_root: PathBuf,
 }
 
-/// One line of cargo's JSON output during a build.
 #[derive(Deserialize)]
 #[serde(tag = "reason", rename_all = "kebab-case")]
 enum CargoMessage {
@@ -96,15 +84,14 @@ enum CargoMessage {
     },
 }
 
-/// An error or a warning from the compiler.
 #[derive(Deserialize)]
 struct Diagnostic {
     rendered: Option<String>,
 }
 
 impl Cargo {
-    /// Prepares to build the program in `folder`: checks the Rust installation, determines the
-    /// compiler flags, and locates the workspace. Notes for the user are passed to `say`.
+    /// Checks the Rust installation, and prepares to build the program in `folder`. Notes for the
+    /// user are passed to `say`.
     pub(crate) fn new(folder: &Path, say: fn(&str)) -> Result<Cargo> {
         let folder =
             folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
@@ -131,8 +118,6 @@ impl Cargo {
         })
     }
 
-    /// Creates the command `cargo <verb>` with the profile, output folder and compiler flags that
-    /// building and cleaning have in common.
     fn command(&self, verb: &str) -> Command {
         let mut cargo = Command::new("cargo");
         cargo.current_dir(&self.folder).args([verb, "--quiet", "--release"]);
@@ -181,7 +166,6 @@ impl Cargo {
         Ok(run)
     }
 
-    /// Deletes all build output of `packages`.
     pub(crate) fn clean(&self, packages: &BTreeSet<String>) -> Result<()> {
         let packages = || packages.iter().flat_map(|package| ["--package", package]);
         // Clean the output for the host as well as for WebAssembly, because macros and build
@@ -192,14 +176,12 @@ impl Cargo {
 }
 
 impl Run {
-    /// Returns the sources of all units. The list is incomplete if the run failed.
+    /// The list is incomplete if the run failed.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
         self.units.iter().flat_map(|unit| &unit.sources)
     }
 
-    /// Updates the run with one of cargo's messages. The message reports a finished unit, a
-    /// compiler diagnostic, or a build script that has run. For a build script, the paths that it
-    /// printed in `rerun-if-changed` directives are added to its sources.
+    /// A build script's sources include the paths that it printed in `rerun-if-changed` directives.
     fn record_message(&mut self, cargo_message: CargoMessage) {
         let is_local = |package: &str| package.starts_with("path+");
         match cargo_message {
@@ -252,8 +234,6 @@ impl Run {
     }
 }
 
-/// Runs a cargo command and returns its standard output. If the command fails, the error contains
-/// its standard error.
 fn run_for_output(cargo: &mut Command) -> Result<Vec<u8>> {
     let output = cargo.output().ok().with_context(|| toolchain::missing("cargo"))?;
     ensure!(

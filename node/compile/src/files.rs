@@ -1,5 +1,4 @@
-//! Lists the source files of a program. Builds hash these files to detect stale output, and
-//! `smt-node object dev` watches them for changes.
+//! Lists the source files of a program.
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt as _;

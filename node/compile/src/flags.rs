@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 use std::env;
 use std::path::{Path, PathBuf};
 
-/// The environment variables from which cargo would read flags.
 const VARIABLES: [&str; 4] = [
     "RUSTFLAGS",
     "CARGO_ENCODED_RUSTFLAGS",
@@ -24,7 +23,6 @@ const VARIABLES: [&str; 4] = [
     "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS",
 ];
 
-/// The flags in a `.cargo/config.toml`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Config {
@@ -32,13 +30,11 @@ struct Config {
     target: BTreeMap<String, Table>,
 }
 
-/// A `[build]` or `[target.…]` table of cargo's configuration.
 #[derive(Default, Deserialize)]
 struct Table {
     rustflags: Option<Flags>,
 }
 
-/// The value of `rustflags`, which is either a space-separated string or a list.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Flags {
@@ -48,9 +44,6 @@ enum Flags {
 
 /// Returns all compiler flags for the program in `folder`, which must be an absolute path. If any
 /// of the user's flags are ignored, `say` is called with a note.
-///
-/// # Errors
-/// The compiler fails, or a configuration cannot be read.
 pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
     let run_rustc = |args: &[&str]| toolchain::run_rustc(folder, args);
     let home = env::var("CARGO_HOME")
@@ -92,7 +85,6 @@ pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
     Ok(flags)
 }
 
-/// Reads the cargo configuration file in each of `places`, skipping folders that have none.
 fn read(places: impl IntoIterator<Item = PathBuf>) -> Result<Vec<Config>> {
     let file = |place: PathBuf| {
         ["config", "config.toml"]
@@ -127,7 +119,6 @@ fn select_flags(configs: &[Config], cfgs: &[Cfg]) -> Vec<String> {
 }
 
 impl Table {
-    /// Returns the table's `rustflags` as a list, whichever form they were written in.
     fn flags(&self) -> Vec<String> {
         match &self.rustflags {
             Some(Flags::Line(line)) => line.split_whitespace().map(str::to_owned).collect(),

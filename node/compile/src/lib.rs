@@ -1,8 +1,6 @@
 //! Compiles a shared object's program from Rust to a WebAssembly module. It is used by the
 //! `smt-node object` commands, and by tests that need an example program.
 //!
-//! A *unit* is one thing that cargo compiles: a library, a macro crate or a build script.
-//!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`toolchain`] | checks that Rust is installed, and explains what to install if not |
@@ -41,7 +39,6 @@ pub struct Failure {
 }
 
 /// Information that accumulates over successive builds of a program, whether or not they succeed.
-/// `smt-node object dev` uses it to decide which files to watch, and to display compile errors.
 #[derive(Default)]
 pub struct Trace {
     /// The files and folders that any build so far has depended on. They accumulate because a
@@ -83,9 +80,7 @@ pub fn module(
     Ok((refined.unwrap_or(module), description))
 }
 
-/// Runs cargo on the program in `folder`, and returns the module's bytes as the compiler wrote
-/// them. Adds the files that the build depends on to `inputs`, and stores the compiler's messages
-/// in `errors` if the program does not compile.
+/// Runs cargo on the program in `folder`, and returns the module as the compiler wrote it.
 fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -> Result<Vec<u8>> {
     errors.clear();
     ensure!(
@@ -108,10 +103,8 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
             .iter()
             .flat_map(|package| ["Cargo.toml", "build.rs", "src"].map(|name| package.join(name))),
     );
-    // Store the hashes of the sources, by which the next build detects stale units.
     record.save(&run, &cargo.settings)?;
 
-    // If the messages report a missing linker, fail with advice on what to install.
     toolchain::check_linker(&run.messages)?;
     // Print the compiler's messages unfiltered, including their colour codes. They can be trusted,
     // because they come from the user's own sources.
@@ -130,10 +123,9 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
     std::fs::read(module).with_context(|| format!("cannot read {}", module.display()))
 }
 
-/// Runs cargo until it reuses no stale unit. A unit, such as a library, is stale if it was compiled
-/// from other sources than the current ones. After each run, the packages of stale units are
-/// cleaned, so that the next run recompiles them. Failed runs are checked too, because a stale unit
-/// can be the cause of the failure.
+/// Runs cargo until it reuses no [`Unit`](cargo::Unit) that was compiled from other sources than
+/// the current ones. Failed runs are checked too, because a stale unit can be the cause of the
+/// failure.
 fn without_stale_units(cargo: &Cargo, record: &mut Record) -> Result<Run> {
     let mut cleaned = BTreeSet::new();
     loop {

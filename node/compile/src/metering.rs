@@ -1,5 +1,4 @@
 //! Rewrites a compiled WebAssembly module so that calls do not pay fuel for code that they skip.
-//! This is the last step of building a program.
 //!
 //! When execution enters a function, `loop` or `if`, the WebAssembly engine charges the fuel for
 //! its whole body. A plain `block` is charged together with the code around it. The compiler turns
@@ -24,9 +23,6 @@ use wasmparser::{
 const STRETCH_MIN: usize = 16;
 
 /// Returns a copy of `module` in which each stretch is wrapped in a `loop`.
-///
-/// # Errors
-/// The module is not valid.
 pub(crate) fn refine(module: &[u8]) -> Result<Vec<u8>> {
     let (mut validator, mut code, mut sections) =
         (Validator::new(), CodeSection::new(), Vec::new());
@@ -58,7 +54,6 @@ pub(crate) fn refine(module: &[u8]) -> Result<Vec<u8>> {
 /// end there.
 #[derive(Clone, Copy, Default)]
 struct Gap {
-    /// The byte offset in the module.
     offset: usize,
     /// The block's [`Block::weight`] up to here.
     weight: usize,
@@ -82,7 +77,7 @@ struct Block {
     /// The first gap after each branch that can skip the rest of the block. A stretch may start at
     /// any of them.
     starts: Vec<Gap>,
-    /// The most recent gap. After the scan, the block's last stretch ends here.
+    /// After the scan, the block's last stretch ends here.
     last: Gap,
 }
 
@@ -94,8 +89,7 @@ impl Block {
         self.has_branched |= reach > 0;
     }
 
-    /// Records a gap at `offset`. If it is the first gap after a branch, it becomes a possible
-    /// start of a stretch. Once the scan has reached dead code, further gaps are ignored.
+    /// Records a gap at `offset`, unless the scan has reached dead code.
     fn record_gap(&mut self, offset: usize, is_unreachable: bool) {
         if !self.last.is_unreachable {
             self.last = Gap { offset, weight: self.weight, is_unreachable };
@@ -130,7 +124,6 @@ impl Stretches {
             }
             validator.op(offset, &operator)?;
             if matches!(operator, Operator::Else | Operator::End) {
-                // A block ends. Choose its stretches, and continue with the enclosing block.
                 let inner = std::mem::replace(&mut block, outer.pop().unwrap_or_default());
                 let left = stretches.choose(&inner);
                 block.advance(if inner.is_plain { left } else { 0 }, inner.reach.saturating_sub(1));
@@ -164,7 +157,6 @@ impl Stretches {
         left
     }
 
-    /// Returns the function's body with a `loop` around each stretch.
     fn wrap(&self, module: &[u8], body: &FunctionBody<'_>) -> Result<Vec<u8>> {
         let bytes =
             |range| module.get::<std::ops::Range<usize>>(range).context("a function is cut off");
@@ -221,8 +213,8 @@ fn reach(operator: &Operator<'_>) -> u32 {
 }
 
 /// Adjusts the label depths of a branch for the inserted loops, so that it still targets the same
-/// blocks. Returns `None` if `operator` is not a branch. `labels` has one entry for each open
-/// block, outermost first, which is `false` for an inserted loop.
+/// blocks. `labels` has one entry for each open block, outermost first, which is `false` for an
+/// inserted loop.
 fn renumbered(operator: &Operator<'_>, labels: &[bool]) -> Result<Option<Instruction<'static>>> {
     let label = |old: u32| {
         let mut originals =

@@ -1,13 +1,12 @@
-//! Keeps a program's build from reusing stale output. For that, it records which sources each
-//! compiled *unit* (a library, macro crate or build script) in a target folder was built from.
+//! Keeps a program's build from reusing a stale [`Unit`].
 //!
 //! Cargo reuses a unit unless one of its sources is newer than the output. It therefore misses an
 //! older file that was moved into place, and it reuses the units of another checkout that shares
-//! the target folder. So we store the hashes of the sources in `sources.json`, the *record*, and
-//! accept a reused unit only if these hashes still match.
+//! the target folder. So we store the hashes of the sources in `sources.json`, and accept a reused
+//! unit only if these hashes still match.
 //!
-//! A unit without an entry counts as stale. The record's file is empty while cargo runs, so a build
-//! that is killed leaves no wrong entry.
+//! A unit without an entry counts as stale. That file is empty while cargo runs, so a build that is
+//! killed leaves no wrong entry.
 
 use crate::cargo::{Run, Unit};
 use crate::files::{changed_at, walk};
@@ -25,7 +24,6 @@ type Hashes = BTreeMap<PathBuf, String>;
 /// the record is dropped.
 pub(crate) struct Record {
     file: File,
-    /// The source hashes of each unit, by the unit's output file.
     units: BTreeMap<PathBuf, Hashes>,
     /// The output files of the units that cargo has compiled since the call of `take`.
     compiled: BTreeSet<PathBuf>,
@@ -56,7 +54,7 @@ impl Record {
     }
 
     /// Returns the packages for which `run` reused a unit that may have been built from different
-    /// sources. Also remembers which units `run` compiled, so that `save` can record them.
+    /// sources.
     pub(crate) fn stale(&mut self, run: &Run) -> BTreeSet<String> {
         for unit in run.units.iter().filter(|unit| !unit.is_reused) {
             self.units.remove(&unit.file);
@@ -71,9 +69,9 @@ impl Record {
         run.units.iter().filter(|unit| !is_current(unit)).map(|unit| unit.package.clone()).collect()
     }
 
-    /// Writes the record back to its file. If `run` succeeded, the units that were compiled are
-    /// added first. `settings` lists the configuration files, such as `Cargo.lock`, that the final
-    /// WebAssembly module also depends on.
+    /// Writes the record back, with the newly compiled units if `run` succeeded. `settings` lists
+    /// the configuration files, such as `Cargo.lock`, that the final WebAssembly module also
+    /// depends on.
     pub(crate) fn save(&mut self, run: &Run, settings: &[PathBuf]) -> Result<()> {
         for unit in run
             .units
@@ -109,8 +107,8 @@ impl Record {
     }
 }
 
-/// Hashes the file at `path`, or all files below it if it is a folder. A relative `path` starts at
-/// the folder `package`. A missing path is hashed like an empty folder.
+/// Hashes the file at `path`, or all files below it if it is a folder. A missing path is hashed
+/// like an empty folder.
 fn hash(package: &Path, path: &Path) -> String {
     let mut hasher = blake3::Hasher::new();
     if path.is_absolute() {

@@ -1,5 +1,5 @@
 //! Checks that the installed Rust can compile shared objects' programs to WebAssembly, and tells
-//! the user what to install if it cannot. Every build of a program begins with this check.
+//! the user what to install if it cannot.
 
 use anyhow::{Context, Result, ensure};
 use std::path::Path;
@@ -16,7 +16,6 @@ pub fn missing(tool: &str) -> String {
     format!("cannot run {tool}; {}", how_to_install())
 }
 
-/// Returns the installation instructions for errors about a missing or outdated Rust.
 fn how_to_install() -> String {
     format!(
         "install Rust {OLDEST} or later from https://rustup.rs, then run `rustup target add \
@@ -24,8 +23,7 @@ fn how_to_install() -> String {
     )
 }
 
-/// Runs `rustc` with the arguments in `args` and returns its output. It runs in `folder`,
-/// because rustup chooses the toolchain by the working directory.
+/// Runs `rustc` in `folder`, because rustup chooses the toolchain by the working directory.
 pub(crate) fn run_rustc(folder: &Path, args: &[&str]) -> Result<String> {
     let rustc = std::env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
     let output = Command::new(&rustc).current_dir(folder).args(args).output().ok();
@@ -61,7 +59,6 @@ pub(crate) fn check_linker(messages: &str) -> Result<()> {
     Ok(())
 }
 
-/// Parses the major and minor numbers of a version.
 fn major_minor(version: &str) -> Option<(u32, u32)> {
     let mut numbers = version.split('.').map_while(|number| number.parse().ok());
     numbers.next().zip(numbers.next())

@@ -4,7 +4,7 @@ use crate::targets::files::with_file;
 use crate::targets::wire::{SEED, dev};
 use smt_api::example;
 use smt_archive::Span;
-use smt_consensus::{Ledger as _, Write, links, stored};
+use smt_consensus::{Ledger as _, Write, channels, stored};
 use smt_genesis::address_book::Place;
 use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
 use smt_genesis::operator::Operator;
@@ -13,7 +13,7 @@ use smt_hierarchy as hierarchy;
 use smt_ledger::history::{Body, StoredHistory};
 use smt_ledger::light;
 use smt_ledger::objects::built_in;
-use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
+use smt_ledger::snapshot::{Manifest, Outbox, StateChunk, Tree};
 use smt_replica::peers::{Records, forwarded};
 use smt_replica::sync;
 use smt_replica::sync::file::{Part, Writer};
@@ -62,7 +62,7 @@ pub(crate) struct State {
     pub(crate) store: Store,
     pub(crate) rows: Vec<Write>,
     /// Of its newest certified cut.
-    pub(crate) head: Head,
+    pub(crate) manifest: Manifest,
     /// All its accounts, and all rows of its objects.
     pub(crate) chunks: [StateChunk; 2],
     /// One of each kind that went over the network, the shortest.
@@ -114,7 +114,8 @@ fn build() -> State {
     ledger.hold();
     let (epoch, path) = (ledger.epoch(), smt_trie::KeyPath::new(&owners[0].address.0));
     let header = stored::header(&place.store, shard, epoch).unwrap();
-    let head = ledger.held().unwrap().head(header, stored::decision(&place.store, epoch).unwrap());
+    let manifest =
+        ledger.held().unwrap().manifest(header, stored::decision(&place.store, epoch).unwrap());
     let chunks = Tree::ALL.map(|tree| ledger.held_chunk(tree, &path).unwrap());
     let rows = place.store.rows();
     let rows = rows.map(|(column, key, value)| Write {
@@ -127,7 +128,7 @@ fn build() -> State {
         now,
         rows: rows.collect(),
         store: place.store.clone(),
-        head,
+        manifest,
         chunks,
         messages: heard.into_inner().into_values().collect(),
         paths: paths(&lab, &first),
@@ -303,7 +304,7 @@ fn messages() -> Vec<Message> {
 /// One of each kind of the hierarchy's messages.
 fn words() -> Vec<hierarchy::Message> {
     use hierarchy::{Message, SignedSummary, Summary};
-    let certified = state().head.opening.certified.clone();
+    let certified = state().manifest.opening.certified.clone();
     let (shard, round) = (certified.header.shard, 3);
     let summary = Summary { open: 1, ..Summary::of(round, &certified.header) };
     let committee = shape().network.committee(shard).unwrap();
@@ -341,7 +342,7 @@ fn asks() -> Vec<sync::Ask> {
 }
 
 fn answers() -> Vec<sync::Answer> {
-    let State { head, chunks: [accounts, objects], messages, .. } = state();
+    let State { manifest, chunks: [accounts, objects], messages, .. } = state();
     let (outbox, parcels) = backlog();
     vec![
         sync::Answer::Standing(sync::Standing {
@@ -349,7 +350,7 @@ fn answers() -> Vec<sync::Answer> {
             oldest: Epoch(1),
             held: Some(Epoch(8)),
         }),
-        sync::Answer::Head(Box::new(head.clone())),
+        sync::Answer::Manifest(Box::new(manifest.clone())),
         sync::Answer::Chunk(accounts.clone()),
         sync::Answer::Messages(messages.iter().take(2).cloned().collect()),
         sync::Answer::Gone,
@@ -379,12 +380,12 @@ fn forwarded_call_and_answer() -> Vec<Vec<u8>> {
 /// The first replica's outbox for the second shard, and its parcels, as if none of them were
 /// consumed.
 fn backlog() -> (Box<Outbox>, Stretch) {
-    let (State { node, store, head, .. }, destination) = (state(), shape().shards[1]);
-    let count = head.opening.links.with(destination).unwrap().sent.count;
+    let (State { node, store, manifest, .. }, destination) = (state(), shape().shards[1]);
+    let count = manifest.opening.channels.with(destination).unwrap().sent.count;
     let parcels =
         stored::stretch(store, smt_consensus::ports::Column::Outbox, destination, 0, count)
             .unwrap();
-    let shown_by = links::own_header_for(store, node.shard, destination);
+    let shown_by = channels::own_header_for(store, node.shard, destination);
     (Box::new(Outbox { destination, consumed: 0, shown_by }), parcels)
 }
 
@@ -477,7 +478,12 @@ fn book() -> AddressBook {
         rpc: SocketAddr::from(([127, 0, 0, 1], 9100 + u16::from(index))),
     };
     let places = (0..2).map(|index| (replica(index), place(index))).collect();
-    AddressBook { genesis_hash: dev().hash, development: true, places, holders: BTreeMap::new() }
+    AddressBook {
+        genesis_hash: dev().hash,
+        development: true,
+        places,
+        assignments: BTreeMap::new(),
+    }
 }
 
 fn operator() -> Operator {
@@ -497,9 +503,9 @@ fn key_file() -> KeyFile {
 }
 
 fn snapshot(file: &Path) {
-    let State { head, chunks: [accounts, objects], .. } = state();
+    let State { manifest, chunks: [accounts, objects], .. } = state();
     let mut writer = Writer::create(file).unwrap();
-    writer.append(&Part::Head(Box::new(head.clone()))).unwrap();
+    writer.append(&Part::Manifest(Box::new(manifest.clone()))).unwrap();
     writer.append(&Part::Chunk(accounts.clone())).unwrap();
     writer.append(&Part::Chunk(objects.clone())).unwrap();
     let (outbox, parcels) = backlog();

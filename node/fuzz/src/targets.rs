@@ -65,7 +65,7 @@ targets! {
     "message" wire::message, 64 * KIB, STRICT, 60_000: "a message between replicas, through the gate that checks signatures";
     "hierarchy" wire::hierarchy, 16 * KIB, STRICT, 60_000: "a message between replicas of different shards, about cuts";
     "sync-ask" wire::sync_ask, 16 * KIB, STRICT, 200_000: "a question about a shard's state";
-    "sync-answer" wire::sync_answer, 64 * KIB, STRICT, 60_000: "its answer, with the state's head and header checked";
+    "sync-answer" wire::sync_answer, 64 * KIB, STRICT, 60_000: "its answer, with the state's manifest and header checked";
     "chunk" wire::chunk, 64 * KIB, STRICT, 20_000: "accounts or objects of a fetched state";
     "forwarded" wire::forwarded, 16 * KIB, STRICT, 40_000: "calls that a node forwards, or their answers";
     "address-record" wire::address_record, KIB, MIB, 10_000: "a replica's signed addresses";
@@ -87,7 +87,7 @@ targets! {
     "wallet-key" files::wallet_key, 4 * KIB, MIB, 2_000: "an encrypted key of a wallet";
     // Archives, which may come from any web server.
     "segment" archive::segment, 32 * KIB, 16 * MIB, 3_000: "a segment file, opened and verified";
-    "segment-content" archive::content, 32 * KIB, 4 * MIB, 10_000: "its head and bodies before compression, and the rows made of them";
+    "segment-content" archive::content, 32 * KIB, 4 * MIB, 10_000: "its preface and bodies before compression, and the rows made of them";
     "checkpoint" archive::checkpoint, 8 * KIB, 16 * MIB, 5_000: "a file with the accounts at one epoch";
     "statement" archive::statement, 64 * KIB, 4 * MIB, 3_000: "the statement of an account before compression";
     // What a store holds.

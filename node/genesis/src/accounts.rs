@@ -1,6 +1,5 @@
 //! Derives *load accounts*, the funded accounts that a development network has for load tests.
-//! Their keys are derived from the network's seed, so the load generator needs no key files. It
-//! only needs the seed and the number of accounts.
+//! Their keys are derived from the network's seed, so the load generator needs no key files.
 //!
 //! Every shard has load accounts with the indices 0, 1, 2, … An account's address determines its
 //! shard, so a key for a given shard has to be found by trial and error. Each index defines one
@@ -16,7 +15,6 @@ use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, ShardAddress};
 
-/// The number of account indices between two progress reports.
 const CHUNK: u32 = 4096;
 
 /// Derives the key of the load account number `index` in `shard`. Anybody who knows the seed can do
@@ -28,7 +26,6 @@ pub fn load_account(seed: u64, shard: ShardAddress, index: u32) -> SecretKey {
     let mut attempt = 0u32;
     loop {
         let key = candidate(seed, index, attempt);
-        // On average, one in n addresses falls into the wanted shard.
         if shard.contains(&key.public().address()) {
             return key;
         }

@@ -1,5 +1,5 @@
 //! Reads and writes the address book `network.toml`, which lists the address and peer id of each
-//! replica. It is created together with the genesis, and nodes use it to find their peers.
+//! replica.
 //!
 //! The book has no secrets and need not be trusted, because each peer must prove that it holds a
 //! committee's keys, and those keys come from the genesis.
@@ -20,10 +20,9 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::{fmt, io};
 
-/// Version of the format.
 const VERSION: u32 = 1;
 
-/// The maximum size of an address book, in bytes. An entry takes about 200 bytes.
+/// An entry takes about 200 bytes.
 const BYTES_MAX: usize = 256 << 20;
 
 /// A replica's address for peers, in the human-readable form `MACHINE:PORT`. The replica serves
@@ -129,7 +128,7 @@ impl fmt::Display for Host {
 
 /// The operator who was assigned a seat when the network was founded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holder {
+pub struct Assignment {
     /// The operator.
     pub operator: Name,
     /// The name of the key file on that operator's machine.
@@ -165,7 +164,7 @@ pub struct AddressBook {
     /// The entries, in shard and replica order.
     pub places: BTreeMap<NodeId, Place>,
     /// The operator of each seat; empty for a development network.
-    pub holders: BTreeMap<NodeId, Holder>,
+    pub assignments: BTreeMap<NodeId, Assignment>,
 }
 
 /// Why an address book cannot be used.
@@ -200,7 +199,6 @@ pub enum BookError {
     Stranger(NodeId),
 }
 
-/// The TOML layout of `network.toml`, before its values are validated.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -210,7 +208,6 @@ struct File {
     replica: Vec<Entry>,
 }
 
-/// One `[[replica]]` table of the file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Entry {
@@ -230,8 +227,8 @@ impl AddressBook {
         let entry = |(node, listed): (&NodeId, &Place)| Entry {
             shard: node.shard.to_string(),
             replica: node.replica.0,
-            operator: self.holders.get(node).map(|holder| holder.operator.clone()),
-            keys: self.holders.get(node).map(|holder| holder.keys.clone()),
+            operator: self.assignments.get(node).map(|assignment| assignment.operator.clone()),
+            keys: self.assignments.get(node).map(|assignment| assignment.keys.clone()),
             peer_id: listed.peer.to_string(),
             multiaddr: listed.addr.to_string(),
             rpc: listed.rpc.to_string(),
@@ -264,12 +261,11 @@ impl AddressBook {
         AddressBook::parse(&parsed).map_err(malformed)
     }
 
-    /// Validates the file's fields and converts them into an address book. No replica and no peer
-    /// id may appear twice. The error is a message for the user.
+    /// No replica and no peer id may appear twice.
     fn parse(file: &File) -> Result<AddressBook, String> {
         let genesis_hash =
             Digest::from_hex(&file.genesis_hash).ok_or("genesis_hash is not 64 hex digits")?;
-        let (mut places, mut holders, mut peers) =
+        let (mut places, mut assignments, mut peers) =
             (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
         for Entry { shard, replica, operator, keys, peer_id, multiaddr, rpc } in &file.replica {
             let shard: ShardAddress = shard.parse().map_err(|error| format!("{error}"))?;
@@ -280,7 +276,6 @@ impl AddressBook {
             let peer: PeerId = peer_id
                 .parse()
                 .map_err(|_| wrong("peer_id", peer_id, "must be a libp2p peer id"))?;
-            // `is_place` requires an IP address or a DNS name, with a TCP port other than 0.
             let addr =
                 Some(multiaddr).filter(|text| is_place(text)).and_then(|text| text.parse().ok());
             let rule =
@@ -290,7 +285,7 @@ impl AddressBook {
             match (operator.clone(), keys.clone()) {
                 // A key file's name is restricted to the same characters as a host name.
                 (Some(operator), Some(keys)) if is_host(&keys) => {
-                    drop(holders.insert(node, Holder { operator, keys }))
+                    drop(assignments.insert(node, Assignment { operator, keys }))
                 }
                 (None, None) => {}
                 _ => {
@@ -306,7 +301,7 @@ impl AddressBook {
                 return Err(format!("replica {node} appears twice"));
             }
         }
-        Ok(AddressBook { genesis_hash, development: file.development, places, holders })
+        Ok(AddressBook { genesis_hash, development: file.development, places, assignments })
     }
 
     /// Checks that the book has exactly the replicas of `genesis`.
@@ -354,7 +349,7 @@ mod tests {
                 genesis_hash: Digest([7; 32]),
                 development: true,
                 places,
-                holders: BTreeMap::new(),
+                assignments: BTreeMap::new(),
             },
             shape.genesis(),
         )

@@ -21,8 +21,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The maximum size of a description file, in bytes. A file of this size cannot list more accounts
-/// than a genesis can hold.
+/// A description of this size cannot list more accounts than a genesis can hold.
 const BYTES_MAX: usize = 64 << 20;
 
 /// The default number of replicas per shard. Four is the smallest committee that tolerates a
@@ -34,7 +33,7 @@ const REPLICAS_DEFAULT: u8 = 4;
 pub struct Description {
     /// The network's name.
     pub name: Name,
-    /// Whether this is a test network or a *network of value*, whose money is real.
+    /// Whether this is a test network or a network of value.
     pub kind: NetworkKind,
     /// The depth of the shard hierarchy. The network has 3^level shards.
     pub level: u8,
@@ -83,7 +82,6 @@ pub enum DescriptionError {
     Operator(#[from] OperatorError),
 }
 
-/// The TOML layout of a description, before its values are validated.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -110,7 +108,6 @@ struct File {
     restart: Option<Restart>,
 }
 
-/// The `[restart]` table, which makes the new network continue from a stopped network's state.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Restart {
@@ -123,7 +120,6 @@ struct Restart {
     adjustments: Option<BTreeMap<String, i64>>,
 }
 
-/// The `[faucet]` table: the account from which a test network gives away money.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Faucet {
@@ -131,7 +127,6 @@ struct Faucet {
     balance: Option<u64>,
 }
 
-/// The `[limits]` table. Omitted values get defaults.
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Limits {
@@ -167,8 +162,6 @@ impl Description {
         let (step, join) = (key(file.verifying_key)?, key(file.join_verifying_key)?);
         description.verifying_keys = step.map(|step| Box::new(VerifyingKeys { step, join }));
         if let Some(name) = file.pool_key {
-            // Test the pool's proving key with a trial proof, check that its setup is strong enough
-            // for this kind of network, and derive the pool's entry in the genesis.
             let named = smt_pool::name_pool(&path.with_file_name(name), description.kind);
             description.pool =
                 Some(Box::new(named.map_err(|error| invalid(format!("pool_key: {error}")))?));
@@ -178,7 +171,6 @@ impl Description {
 }
 
 impl File {
-    /// Parses the TOML text of a description. The error is a message for the user.
     fn parse(bytes: &[u8]) -> Result<File, String> {
         let text = decode(bytes).map_err(|error| error.to_string())?;
         // Report only the line number and the message. The full error quotes the line, which would
@@ -195,8 +187,8 @@ impl File {
         })
     }
 
-    /// Validates the fields and converts them into a `Description`. The operators, verifying keys
-    /// and pool are left empty, because the caller reads them from separate files.
+    /// Validates the fields. The operators, verifying keys and pool are left empty, because the
+    /// caller reads them from separate files.
     fn check(&self) -> Result<Description, String> {
         let kind = self.kind.parse().ok().filter(|kind| *kind != NetworkKind::Development).ok_or(
             "kind must be \"test\" or \"value\"; a development network comes from `smt-node \
@@ -259,9 +251,8 @@ impl File {
         })
     }
 
-    /// Collects the initial balances from `[accounts]` and `[faucet]`, and rejects duplicates and
-    /// zero balances. A new network needs at least one balance. A restart needs none, because it
-    /// inherits the old network's balances.
+    /// A new network needs at least one balance. A restart needs none, because it inherits the old
+    /// network's balances.
     fn balances(&self, kind: NetworkKind) -> Result<BTreeMap<Address, Amount>, String> {
         if self.restart.is_none()
             && self.faucet.as_ref().is_some_and(|faucet| faucet.balance.is_none())
@@ -291,9 +282,8 @@ impl File {
         Ok(balances)
     }
 
-    /// Parses `fee_accounts`, checks that each shard has exactly one, and returns them in shard
-    /// order. Returns `None` if the field is omitted, which is allowed only for a test network or a
-    /// network without fees.
+    /// Returns one fee account for each shard, in shard order. Returns `None` if the field is
+    /// omitted, which is allowed only for a test network or a network without fees.
     fn parse_fee_accounts(
         &self,
         kind: NetworkKind,
@@ -333,7 +323,6 @@ impl File {
 }
 
 impl Restart {
-    /// Parses the table, and returns the old network's genesis hash with the operators' decisions.
     fn check(&self, kind: NetworkKind) -> Result<(Digest, Choices), String> {
         let digest = |key: &str, text: &str| {
             Digest::from_hex(text).ok_or(format!("restart.{key}: expected 64 hex digits"))
@@ -357,8 +346,6 @@ impl Restart {
 }
 
 impl Limits {
-    /// Converts the table into the requested limits. Rejects `free` on a test network, and in
-    /// combination with any setting for prices.
     fn wanted(self, kind: NetworkKind) -> Result<Wanted, String> {
         let Limits { free, fee, unit_price, units: units_max, fuel_per_second, bytes_per_second } =
             self;
@@ -408,9 +395,8 @@ pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
     Ok(address)
 }
 
-/// Parses an address like `key_address`, and prefixes an error with `key`, the name of the TOML
-/// field. The error quotes `text` only if it looks like an address, because any other text could be
-/// a secret.
+/// Parses the address in the field `key`. The error quotes `text` only if it looks like an address,
+/// because any other text could be a secret.
 fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> {
     key_address(text, kind).map_err(|why| {
         let is_shown = text.starts_with("smt")
@@ -424,7 +410,6 @@ fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> 
     })
 }
 
-/// Reads a circuit's verifying key from `file`, and checks only its length.
 fn read_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], DescriptionError> {
     let bytes = durable::read(file, VERIFYING_KEY_BYTES);
     let bytes =

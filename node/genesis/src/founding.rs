@@ -1,13 +1,10 @@
-//! Founds a network for `smt-node genesis build`: creates its genesis and its address book.
-//!
-//! The input is the network's *description*. It lists the settings, the initial balances, and the
-//! replicas that each node operator offers to run. A *restart* is a network that takes its initial
-//! state from the last cut of a stopped network.
+//! Founds a network for `smt-node genesis build`: creates its genesis and its address book from a
+//! [`Description`].
 //!
 //! The result depends only on the content of public files, and not on their names or order, the
 //! time or the machine. So every operator can repeat this step and compare the genesis hash.
 
-use crate::address_book::{AddressBook, Holder, Place};
+use crate::address_book::{AddressBook, Assignment, Place};
 use crate::description::Description;
 use crate::operator::{Offer, Operator};
 use crate::{NetworkError, network_of, seating};
@@ -93,7 +90,6 @@ pub fn found_after(
 ) -> Result<Founded, FoundingError> {
     let (genesis, book) = draft(description, old.map(LastCut::old_genesis))?;
     let (mut genesis, start) = match old {
-        // Mark the genesis as the old network's successor, and compute each shard's initial state.
         Some(old) => old.continue_in(genesis)?,
         None => (genesis, Start::default()),
     };
@@ -103,7 +99,7 @@ pub fn found_after(
 }
 
 /// Returns the settings and seats of the network that is to continue `old`, as a genesis without
-/// balances and an address book. Also returns the *plan*, a digest of them that operators approve
+/// balances and an address book. Also returns the plan, a digest of them that operators approve
 /// before `old` ends.
 ///
 /// # Errors
@@ -125,7 +121,7 @@ fn draft(
 ) -> Result<(Genesis, AddressBook), FoundingError> {
     let Description { level, operators, .. } = description;
     check_distinct(operators)?;
-    let (mut places, mut holders) = (BTreeMap::new(), BTreeMap::new());
+    let (mut places, mut assignments) = (BTreeMap::new(), BTreeMap::new());
     let mut committees: BTreeMap<ShardAddress, Vec<_>> = BTreeMap::new();
     for (node, (operator, index)) in deal_seats(description)? {
         let (operator, _) = operators.get(operator).expect("seats are dealt to these operators");
@@ -134,19 +130,18 @@ fn draft(
         // Bind the RPC endpoint to localhost, because only the operator may decide to expose it.
         let rpc = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), host.rpc_port());
         places.insert(node, Place { peer: *peer, addr: host.multiaddr(), rpc });
-        holders.insert(
+        assignments.insert(
             node,
-            Holder { operator: operator.name().clone(), keys: operator.name().key_file(index) },
+            Assignment { operator: operator.name().clone(), keys: operator.name().key_file(index) },
         );
         committees.entry(node.shard).or_default().push(keys.clone());
     }
     let committees = Bounded::truncated(committees.into_values().map(Bounded::truncated).collect());
     let accounts = Bounded::truncated(description.accounts.clone().into_iter().collect());
-    // `Genesis::development` only supplies defaults here, which `with_settings` then overrides.
     let bare = Genesis::development(NetworkId(0), *level, committees, accounts);
     // If the supply overflows, `network_of` refuses the genesis later.
     let supply = old.unwrap_or(&bare).supply().unwrap_or(Amount(u64::MAX));
-    let book = AddressBook { genesis_hash: Digest::ZERO, development: false, places, holders };
+    let book = AddressBook { genesis_hash: Digest::ZERO, development: false, places, assignments };
     Ok((with_settings(bare, description, supply), book))
 }
 
@@ -178,8 +173,7 @@ fn deal_seats(
         .ok_or(FoundingError::TooFew { replicas, each })
 }
 
-/// Copies the description's remaining settings into a genesis that so far has only committees and
-/// balances. `supply` is the sum of all balances, from which default prices are derived.
+/// `supply` is the sum of all balances, from which default prices are derived.
 fn with_settings(genesis: Genesis, description: &Description, supply: Amount) -> Genesis {
     // `false` means that this is no development network. If there are prices, `with_limits` also
     // adds fee accounts whose keys nobody has. They stay unless the description names others.
@@ -187,7 +181,6 @@ fn with_settings(genesis: Genesis, description: &Description, supply: Amount) ->
     Genesis {
         purpose: match (description.kind, description.verifying_keys.clone()) {
             (NetworkKind::Test, key) => Purpose::Test(key),
-            // The other two purposes have real money, with and without recursive proofs.
             (_, Some(key)) => Purpose::Proven(key),
             (_, None) => Purpose::Value,
         },
@@ -214,15 +207,14 @@ fn fingerprint(description: &Description, unnumbered: &Genesis) -> Digest {
     hash::hash_of(Domain::GenesisFile, &all)
 }
 
-/// Derives the network's number (its `NetworkId`) by hashing the description and the genesis. A
-/// restart never gets the number of an earlier network that it continues.
+/// Derives the network's number by hashing the description and the genesis. A restart never gets
+/// the number of an earlier network that it continues.
 ///
 /// Signatures identify a network by its number, so different descriptions should get different
 /// numbers. The number also makes the genesis hash depend on the operators' names and addresses,
 /// which the genesis itself does not contain.
 fn derive_network_id(description: &Description, unnumbered: &Genesis) -> NetworkId {
     let [a, b, c, d, ..] = fingerprint(description, unnumbered).0;
-    // Each kind of network has its own range of numbers, into which `number_from` maps the hash.
     let mut numbers = (0..=u32::MAX).map(|step| {
         description.kind.number_from(u32::from_le_bytes([a, b, c, d]).wrapping_add(step))
     });
@@ -240,7 +232,7 @@ pub fn check_distinct(operators: &[(Operator, PathBuf)]) -> Result<(), FoundingE
     const PORTS: &str =
         "Each replica takes two ports: that of its address, and the next one for JSON-RPC";
     let mut users: BTreeMap<String, String> = BTreeMap::new();
-    let mut claim =
+    let mut reserve =
         |what: String, user: &String, remedy| match users.insert(what.clone(), user.clone()) {
             Some(first) => Err(FoundingError::Twice { what, first, second: user.clone(), remedy }),
             None => Ok(()),
@@ -249,14 +241,18 @@ pub fn check_distinct(operators: &[(Operator, PathBuf)]) -> Result<(), FoundingE
         let file = file.display().to_string();
         for (Offer { host, peer, keys }, number) in operator.offers().iter().zip(1..=usize::MAX) {
             let user = format!("replica {number} of {file}");
-            claim(format!("the key {}", hex::encode(keys.ed25519.as_bytes())), &user, KEYS)?;
-            claim(format!("the BabyJubJub key {}", hex::encode(keys.jub.as_bytes())), &user, KEYS)?;
-            claim(format!("the peer id {peer}"), &user, KEYS)?;
+            reserve(format!("the key {}", hex::encode(keys.ed25519.as_bytes())), &user, KEYS)?;
+            reserve(
+                format!("the BabyJubJub key {}", hex::encode(keys.jub.as_bytes())),
+                &user,
+                KEYS,
+            )?;
+            reserve(format!("the peer id {peer}"), &user, KEYS)?;
             for port in [host.port(), host.rpc_port()] {
-                claim(format!("port {port} of {}", host.machine()), &user, PORTS)?;
+                reserve(format!("port {port} of {}", host.machine()), &user, PORTS)?;
             }
         }
-        claim(
+        reserve(
             format!("the name {}", operator.name()),
             &file,
             "Each operator sends one file, under a name of their own",

@@ -1,10 +1,7 @@
-//! Reads and writes a replica's *key file*, which holds the seeds of its three secret keys: the
-//! libp2p identity key, and the ed25519 and BabyJubJub keys for consensus. A node reads the file
-//! when it starts.
+//! Reads and writes a replica's key file, which holds its [`ReplicaSeeds`].
 //!
 //! The file is TOML with hex seeds. Only the owner may read it (mode 0600). It is not encrypted: a
-//! replica starts unattended, so a passphrase would have to be stored beside it. The three seeds
-//! are independent, so a leak of one key does not compromise the others.
+//! replica starts unattended, so a passphrase would have to be stored beside it.
 //!
 //! In a development network, the file is `keys/SHARD-REPLICA.key` and names the replica's seat. An
 //! operator who helps to found a real network has files `keys/NAME-N.key`, which name no seat. That
@@ -22,10 +19,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
-/// Version of the format.
 const VERSION: u32 = 1;
 
-/// The maximum size of a key file, in bytes.
 const BYTES_MAX: usize = 4096;
 
 /// The content of a key file.
@@ -83,7 +78,6 @@ pub enum KeyFileError {
     Version(#[from] smt_base::version::Unsupported),
 }
 
-/// The TOML layout of a key file. The strings are wiped from memory when this is dropped.
 #[derive(Deserialize, Zeroize, ZeroizeOnDrop)]
 #[serde(deny_unknown_fields)]
 struct Fields {
@@ -132,7 +126,6 @@ impl KeyFile {
         create(file, self.text().as_bytes()).map_err(failed)
     }
 
-    /// Formats the file's TOML text, in a string that is wiped from memory when it is dropped.
     fn text(&self) -> Zeroizing<String> {
         let KeyFile { node, development, joins, seeds, faucet } = self;
         // Reserve the full size up front, because reallocating would leave copies of the secrets in
@@ -175,8 +168,6 @@ impl KeyFile {
     pub fn read(file: &Path) -> Result<KeyFile, KeyFileError> {
         let failed =
             |source| KeyFileError::Io { operation: "reading", file: file.to_owned(), source };
-        // `foreign_mode` returns the permission bits for users other than the owner. It ignores
-        // their read permission if the environment variable named by `MOUNTED_SECRETS` is `true`.
         if durable::foreign_mode(file).map_err(failed)? != 0 {
             return Err(KeyFileError::TooOpen { file: file.to_owned() });
         }

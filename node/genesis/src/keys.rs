@@ -1,7 +1,7 @@
 //! A replica's secret keys in memory, and the seeds from which they are derived.
 //!
-//! A replica has three keys. The libp2p *identity* key authenticates its connections. The other two
-//! are its *consensus keys*: an ed25519 key for votes and other records, and a BabyJubJub key for
+//! A replica has three keys. The libp2p identity key authenticates its connections. The other two
+//! are its consensus keys: an ed25519 key for votes and other records, and a BabyJubJub key for
 //! signatures that are verified inside zero-knowledge proofs. The keys are independent, so a leak
 //! of one key does not compromise the others.
 

@@ -1,8 +1,8 @@
 //! Creates and reads the files that define a network: its genesis, its address book and its key
-//! files. `smt-node genesis` writes them, and every replica reads them when it starts.
+//! files.
 //!
-//! A real network is founded by node operators, who run the replicas, and by a *coordinator*, the
-//! person who collects their public keys. A development network is derived from a seed instead.
+//! A real network is founded by node operators, who run the replicas, and by a
+//! [coordinator](description). A development network is derived from a seed instead.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -19,9 +19,8 @@
 //! | [`keys`] | a replica's secrets |
 //! | [`NetworkKey`], [`LightKey`] | the keys that verify a network's proofs |
 //!
-//! A replica needs only the genesis, the address book and its own key file. `smt-node run` checks
-//! that they are consistent. The address book contains the genesis hash, which users can compare to
-//! verify that they mean the same network.
+//! A replica needs only the genesis, the address book and its own key file. The address book
+//! contains the genesis hash, which users can compare to verify that they mean the same network.
 
 pub mod accounts;
 pub mod address_book;

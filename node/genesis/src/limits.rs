@@ -1,12 +1,5 @@
-//! Limits and prices for a new network. The commands that create or show a genesis use this module
-//! to:
-//!
-//! - choose defaults for the limits and prices that the user has not set (`Wanted`);
-//! - compute upper bounds on the memory and disk that a replica needs (`Bounds`);
-//! - explain both to the operator (`explain`, `explain_bounds`).
-//!
-//! Objects buy storage in *units* of 64 KiB, whose price rises as a shard fills up. The *supply* is
-//! the sum of all balances.
+//! Chooses a new network's [`Limits`], computes the [`Bounds`] on a replica's memory and disk, and
+//! explains both to the operator.
 
 use smt_consensus::topology::partner_count;
 use smt_types::gas::{BYTE_GAS, FEE_GAS};
@@ -137,7 +130,6 @@ impl Bounds {
     /// without prices, where anybody can create any number of accounts and objects.
     #[must_use]
     pub fn of(genesis: &Genesis) -> Option<Bounds> {
-        // `arrivals_max` limits the payments and messages that await delivery to a shard's objects.
         let Limits { bytes_per_second, arrivals_max, prices, .. } = genesis.limits;
         let shards = genesis
             .accounts
@@ -177,8 +169,7 @@ impl Bounds {
     }
 
     /// Returns the bytes of recent epochs that a store can be forced to keep at this rate of
-    /// payments, even if the operator's pruning target, `--retain-bytes`, is lower. The result is
-    /// the bytes written per second times the seconds for which they cannot be pruned.
+    /// payments, even if the operator's pruning target, `--retain-bytes`, is lower.
     fn unprunable_bytes(&self, payments_per_second: u64) -> u64 {
         // A peer that syncs its state from this replica gets a lease on that state. Meanwhile the
         // replica keeps all later epochs, which the peer needs to catch up. That can last up to 3.4
@@ -220,7 +211,6 @@ impl Bounds {
     }
 }
 
-/// Adds up `count * each` over all terms, saturating on overflow.
 fn sum<const N: usize>(terms: [(u64, u64); N]) -> u64 {
     terms.into_iter().fold(0, |sum, (count, each)| sum.saturating_add(count.saturating_mul(each)))
 }

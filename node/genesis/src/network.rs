@@ -1,5 +1,5 @@
 //! Validates a genesis, and derives from it the network's committees, initial headers and genesis
-//! hash. Every replica does this when it starts, and gets the same result.
+//! hash.
 
 use crate::{LightKey, NetworkKeyError};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
@@ -73,9 +73,7 @@ pub fn committees(genesis: &Genesis) -> Result<Vec<Committee>, GenesisError> {
     build_committees(genesis, false)
 }
 
-/// Validates the structure of `genesis`, and builds its committees in shard order. Up to 27 shards,
-/// the proofs of possession are always verified. In a larger network, they are verified only if
-/// `checks_possession` is set, and the work is spread over all cores.
+/// Up to 27 shards, the proofs of possession are verified even without `checks_possession`.
 fn build_committees(
     genesis: &Genesis,
     checks_possession: bool,

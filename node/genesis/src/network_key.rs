@@ -1,5 +1,5 @@
 //! Validates the verifying keys in a genesis, and verifies the network's recursive proofs with
-//! them. Light clients use `LightKey`, and nodes and provers use `NetworkKey`.
+//! them.
 //!
 //! There is one key per circuit. `Step` proves up to 27 shards. A network that one `Step` cannot
 //! cover also needs `Join`, which combines three proofs. The genesis hash covers the hash of these
@@ -9,12 +9,8 @@
 //! depend on the kind of network:
 //!
 //! - A development network uses the built-in keys, with which anybody can forge proofs.
-//! - A *network of value*, whose money is real, has either no keys or keys from multi-party setup
-//!   ceremonies. They are stored in its genesis file.
-//! - A test network may also have keys that its *coordinator*, the person who founds it, has made
-//!   alone.
-//!
-//! [`Trust`] tells whom a verifier has to rely on.
+//! - A network of value has either no keys or keys from multi-party setup ceremonies.
+//! - A test network may also have keys that its [coordinator](crate::description) has made alone.
 
 use ark_bn254::Bn254;
 use ark_serialize::CanonicalDeserialize as _;
@@ -221,8 +217,8 @@ impl LightKey {
         smt_verify::verify_under_within(&self.top, self.hash.as_bytes(), file, &genesis.0, max_gap)
     }
 
-    /// Builds a `LightKey` from keys whose trust is already known. `hashes` holds the hashes of the
-    /// `Step` key and of the `Join` key. The second is zero if there is no `Join` key.
+    /// `hashes` holds the hashes of the `Step` key and of the `Join` key. The second is zero if
+    /// there is no `Join` key.
     fn new(
         bytes: VerifyingKeys,
         hashes: [Field; 2],
@@ -299,8 +295,6 @@ impl NetworkKey {
         self.light.verify(file, genesis)
     }
 
-    /// Extends a validated `LightKey` with the parsed key, name and hash of each circuit, which
-    /// nodes and provers need.
     fn new(circuits: Circuits, light: LightKey) -> Result<NetworkKey, NetworkKeyError> {
         let keys = Keys::new(
             circuits.tiling,
@@ -318,7 +312,6 @@ impl NetworkKey {
     }
 }
 
-/// The circuits needed for a given number of shards and committee size.
 #[derive(Clone, Copy)]
 struct Circuits {
     tiling: Tiling,
@@ -326,8 +319,8 @@ struct Circuits {
 }
 
 impl Circuits {
-    /// Selects the circuits for a genesis. All committees must have the same size, because a `Step`
-    /// circuit is built for one committee size.
+    /// All committees must have the same size, because a `Step` circuit is built for one committee
+    /// size.
     fn of(genesis: &Genesis) -> Result<Circuits, NetworkKeyError> {
         let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
         if genesis.committees.iter().any(|committee| committee.len() != replicas) {
@@ -336,7 +329,6 @@ impl Circuits {
         Circuits::new(genesis.level, replicas)
     }
 
-    /// Selects the circuits for 3^`level` shards with `replicas` seats each.
     fn new(level: u8, replicas: usize) -> Result<Circuits, NetworkKeyError> {
         let shape =
             NetworkKeyError::Shape { shards: 3usize.saturating_pow(u32::from(level)), replicas };
@@ -345,7 +337,6 @@ impl Circuits {
         Ok(Circuits { tiling, step })
     }
 
-    /// Returns the development keys of these circuits, which are compiled into this program.
     fn built_in(self) -> Option<LightKey> {
         let join = self.tiling.has_joins().then_some(&JOIN);
         let bytes = VerifyingKeys { step: *self.step.key, join: join.map(|join| *join.key) };
@@ -354,11 +345,9 @@ impl Circuits {
         LightKey::new(bytes, [step.ok()?, join.ok()?], Trust::Everybody).ok()
     }
 
-    /// Validates keys that are not built in. The `Join` key must be present if and only if the
-    /// proof of the whole network is a `Join` proof, because light clients use the `Join` key
-    /// whenever the genesis has one.
+    /// The `Join` key must be present if and only if the proof of the whole network is a `Join`
+    /// proof, because light clients use the `Join` key whenever the genesis has one.
     fn own(self, bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
-        // One `Step` has room for 3^span shards.
         let shards_of_step = ShardAddress::count(self.tiling.span());
         match (self.tiling.has_joins(), bytes.join.is_some()) {
             (true, false) => Err(NetworkKeyError::NoJoin(shards_of_step)),
@@ -368,10 +357,8 @@ impl Circuits {
     }
 }
 
-/// Validates one verifying key, and returns its hash and whom it requires a verifier to trust.
-///
-/// A key that was made from publicly known secrets is refused. A key that one person has made is
-/// recognised by a mark that `smt-node zk setup` leaves in its curve points.
+/// Refuses a key that was made from publicly known secrets. A key that one person has made is
+/// recognised by a tag that `smt-node zk setup` leaves in its curve points.
 fn hash_and_trust(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(Field, Trust), NetworkKeyError> {
     VerifyingKey::read(bytes)?;
     let points = ark_groth16::VerifyingKey::<Bn254>::deserialize_compressed(bytes.as_slice());
@@ -379,6 +366,6 @@ fn hash_and_trust(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(Field, Trust), N
     if smt_zk::ceremony::is_insecure(&points) {
         return Err(NetworkKeyError::Development);
     }
-    let trust = if smt_zk::solo::is_marked(&points) { Trust::Coordinator } else { Trust::Ceremony };
+    let trust = if smt_zk::solo::is_tagged(&points) { Trust::Coordinator } else { Trust::Ceremony };
     Ok((recursion::vk_hash(&points)?, trust))
 }

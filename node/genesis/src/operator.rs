@@ -1,6 +1,5 @@
 //! Creates and verifies the operator file `NAME.operator`, in which a node operator offers replicas
-//! for a new network. The operator sends the file to the *coordinator*, the person who builds the
-//! genesis from the files of all operators.
+//! for a new network. The operator sends the file to the [coordinator](crate::description).
 //!
 //! The file is TOML and holds no secret. It has the operator's name and, for each replica, an
 //! address, a peer id and the public keys with their proof of possession.
@@ -22,14 +21,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
-/// Version of the format.
 const VERSION: u32 = 1;
 
 /// The maximum number of replicas in one file, which is enough for all seats of the largest
 /// network.
 pub const SEATS_MAX: usize = smt_types::genesis::MAX_SEATS;
 
-/// The maximum size of an operator file, in bytes. A replica takes less than 1 KiB.
+/// A replica takes less than 1 KiB.
 const BYTES_MAX: usize = SEATS_MAX << 10;
 
 /// A replica that an operator offers to run.
@@ -71,7 +69,6 @@ pub enum OperatorError {
     Changed(PathBuf),
 }
 
-/// The TOML layout of an operator file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -80,7 +77,6 @@ struct File {
     replica: Vec<Entry>,
 }
 
-/// One `[[replica]]` table of the file. The keys and the signature are in hex.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Entry {
@@ -179,8 +175,7 @@ impl Operator {
         Ok(operator)
     }
 
-    /// Parses an operator file without verifying its signatures. The error is a message for the
-    /// user, and points out if a secret key file was passed by mistake.
+    /// Parses an operator file without verifying its signatures.
     fn parse(bytes: &[u8]) -> Result<Operator, String> {
         let text = decode(bytes).map_err(|error| error.to_string())?;
         // Report only the message, because the full error quotes a line of the file. Strip control
@@ -216,7 +211,6 @@ impl Operator {
 }
 
 impl Entry {
-    /// Decodes the entry into the offered replica and its signature, which is not verified here.
     fn parse(&self) -> Result<(Offer, Signature), &'static str> {
         let bytes = |text: &str| hex::decode(text).unwrap_or_default();
         let offer = Offer {

@@ -1,9 +1,8 @@
 //! Derives the genesis and all secrets of a development network from a seed, for
 //! `smt-node genesis --seed`. The replicas of such a network run as separate processes.
 //!
-//! Besides the accounts that the user lists, the genesis funds a *faucet account* for each replica,
-//! from which the replica gives away test money, and *load accounts* for load tests. If the network
-//! has prices, each shard also gets a *fee account*, which collects its fees.
+//! The genesis funds the accounts that the user lists, a faucet account for each replica, and [load
+//! accounts](crate::accounts). If the network has prices, each shard also gets a fee account.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
@@ -29,7 +28,6 @@ pub const LOAD_ACCOUNTS_MAX: u32 = 1_000_000;
 /// The lowest `NetworkId` of a development network. They use the upper half of the range.
 pub const DEVELOPMENT_NUMBERS: u32 = 0x8000_0000;
 
-/// Number of replicas between two progress reports.
 const KEYS_PER_REPORT: usize = 1_024;
 
 /// The parameters of a new development network.
@@ -139,7 +137,6 @@ impl Plan {
         let mut money: Vec<(Address, Amount)> =
             self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
         money.extend(faucets.iter().map(|address| (*address, Amount(crate::shape::FAUCET_AMOUNT))));
-        // `accounts::addresses` counts its progress in indices, each with one account per shard.
         let per_number = u64::from(self.shards);
         let total = u64::from(self.accounts).saturating_mul(per_number);
         let report = |done: u32| {
@@ -186,10 +183,8 @@ impl Plan {
         Ok(Made { genesis, genesis_hash, members, fee_seeds })
     }
 
-    /// Derives the key seeds and the faucet account of every replica, in parallel.
     fn members(&self) -> BTreeMap<NodeId, MemberKeys> {
         let with_index = |replica: ReplicaIndex| {
-            // `faucets` returns one account per shard, for that shard's replica with this index.
             self.shape().faucets(replica).into_iter().map(move |account| {
                 let node = NodeId { shard: account.shard, replica };
                 let seeds = ReplicaSeeds::development(self.seed, node);
@@ -199,8 +194,7 @@ impl Plan {
         (0..self.replicas).into_par_iter().map(ReplicaIndex).flat_map_iter(with_index).collect()
     }
 
-    /// Checks that the load accounts, the user's accounts and the `faucets` faucet accounts
-    /// together fit into a genesis. This runs before the slow derivation of their keys.
+    /// Checks that all accounts fit into a genesis, before the slow derivation of their keys.
     fn check_count(&self, faucets: usize) -> Result<(), PlanError> {
         let load = u64::from(self.accounts).saturating_mul(u64::from(self.shards));
         let others = u64::try_from(faucets.saturating_add(self.named.len())).unwrap_or(u64::MAX);
@@ -211,8 +205,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Derives the network's id by hashing all its parameters. Signatures cover the id, so a
-    /// payment for one development network is invalid in others.
+    /// Signatures cover the network's id, so a payment for one development network is invalid in
+    /// others.
     fn network(&self, limits: Limits) -> NetworkId {
         let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);

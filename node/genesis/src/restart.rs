@@ -1,18 +1,17 @@
 //! Reads and writes the files for restarting a stopped network under a new genesis.
 //!
-//! The inputs are *exports*, which operators extract from the old replicas' stores, and optionally
-//! receipts of recent payments. From these, `smt-restart` computes one last cut of the old network.
-//! The outputs are the *start states*: the state with which each shard of the new network begins.
+//! The inputs are [`Export`]s of the old replicas' stores, and optionally receipts of recent
+//! payments. From these, `smt-restart` computes one last cut of the old network. The outputs are
+//! the start states, with which the shards of the new network begin.
 //!
-//! | file | mark | body |
+//! | file | magic line | body |
 //! | --- | --- | --- |
 //! | `SHARD-SEAT-HASH.export` | `smt-export 1` | the old genesis file as a byte string, and an [`Export`] |
 //! | `start/SHARD.state` | `smt-start 1` | the shard's [`Contents`](smt_ledger::Contents) |
 //! | `start/OLD-SHARD.epoch` | `smt-last-epoch 1` | the old shard's [`LastEpoch`] |
 //!
-//! Each file consists of its *mark* (a first line with the file's type and version), its body in
-//! canonical bytes, and the BLAKE3 hash of both. Beside them, `start/predecessor.bin` is the old
-//! genesis file.
+//! Each file consists of its magic line, its body in canonical bytes, and the BLAKE3 hash of both.
+//! Beside them, `start/predecessor.bin` is the old genesis file.
 
 use crate::{NetworkError, network_of};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -36,20 +35,15 @@ pub const REPORT_FILE: &str = "restart.json";
 /// The path of the old network's genesis, relative to the directory of the new one.
 pub const PREDECESSOR_FILE: &str = "start/predecessor.bin";
 
-/// The version of all these formats.
 const VERSION: u32 = 1;
 
-/// The file type in the first line of an export.
 const EXPORT: &str = "smt-export";
 
-/// The file type in the first line of a start state.
 const START: &str = "smt-start";
 
-/// The file type in the first line of a last epoch.
 const LAST_EPOCH: &str = "smt-last-epoch";
 
-/// The maximum size of an export or start state, in bytes. The limit is generous, because a shard's
-/// state has to fit into memory anyway.
+/// The limit is generous, because a shard's state has to fit into memory anyway.
 const BYTES_MAX: usize = 1 << 38;
 
 /// Why the files of a restart cannot be used.
@@ -79,9 +73,8 @@ pub enum FileError {
     Ledger(#[from] LedgerError),
 }
 
-/// Encodes a file: a line with `mark` and the version, then `body`, then the checksum of both.
-fn pack(mark: &str, body: &impl BorshSerialize) -> Vec<u8> {
-    let mut bytes = format!("{mark} {VERSION}\n").into_bytes();
+fn pack(magic: &str, body: &impl BorshSerialize) -> Vec<u8> {
+    let mut bytes = format!("{magic} {VERSION}\n").into_bytes();
     body.serialize(&mut bytes).expect("a vector takes any bytes");
     let checksum = blake3::hash(&bytes);
     bytes.extend(checksum.as_bytes());
@@ -89,13 +82,13 @@ fn pack(mark: &str, body: &impl BorshSerialize) -> Vec<u8> {
 }
 
 /// Verifies a file's version and checksum, and decodes its body. Returns `None` if the file does
-/// not begin with `mark`.
+/// not begin with `magic`.
 fn unpack<T: BorshDeserialize>(
-    mark: &str,
+    magic: &str,
     path: &Path,
     bytes: &[u8],
 ) -> Result<Option<T>, FileError> {
-    let Some(rest) = bytes.strip_prefix(format!("{mark} ").as_bytes()) else { return Ok(None) };
+    let Some(rest) = bytes.strip_prefix(format!("{magic} ").as_bytes()) else { return Ok(None) };
     let damaged = || {
         FileError::Invalid(path.to_owned(), "is damaged or incomplete: copy it again".to_owned())
     };
@@ -270,7 +263,6 @@ impl Remains {
             network,
             exports,
             receipts,
-            // Verify signatures with real cryptography, unlike the simulator.
             checker: &RealChecker,
         };
         LastCut::execute(inputs, choices)
@@ -296,8 +288,6 @@ fn read_receipt(bytes: &[u8], network: &Network) -> Result<Evidence, String> {
     })
 }
 
-/// Expands each directory in `paths` to its entries, except hidden ones, and returns all paths
-/// sorted.
 fn files_in(paths: &[PathBuf]) -> Result<Vec<PathBuf>, FileError> {
     let (dirs, mut files): (Vec<PathBuf>, Vec<PathBuf>) =
         paths.iter().cloned().partition(|path| path.is_dir());

@@ -144,8 +144,8 @@ mod tests {
                 };
                 assert_eq!(seats.values().collect::<BTreeSet<_>>().len(), total, "{offered:?}");
                 assert!(seats.values().all(|(operator, index)| *index < offered[*operator]));
-                let holders = seats.iter().map(|(node, (at, _))| (*node, &names[*at]));
-                assert!(mixes || !is_mixed(holders), "{offered:?}");
+                let assignments = seats.iter().map(|(node, (at, _))| (*node, &names[*at]));
+                assert!(mixes || !is_mixed(assignments), "{offered:?}");
                 let mut shares: BTreeMap<_, usize> = BTreeMap::new();
                 seats.iter().for_each(|(node, (operator, _))| {
                     *shares.entry((node.shard, *operator)).or_default() += 1

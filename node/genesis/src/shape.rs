@@ -1,9 +1,7 @@
-//! The parameters (the *shape*) of a development network, and the genesis that `smt-node dev`
-//! derives from them.
+//! The [`Shape`] of a development network, and the genesis that `smt-node dev` derives from it.
 //!
-//! The genesis funds the [development keys](development_key), a *faucet account* for each replica,
-//! from which the replica gives away test money, and optionally *load accounts* for load tests. All
-//! keys but the development keys are derived from one seed.
+//! The genesis funds the [development keys](development_key), a faucet account for each replica,
+//! and optionally [load accounts](crate::accounts).
 
 use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
@@ -230,20 +228,18 @@ impl Shape {
         self.account_in("faucet", usize::from(node.replica.0), node.shard)
     }
 
-    /// Derives an account that lives in `shard`. An address determines its shard, so this tries
-    /// keys until one fits. `what` names the account's purpose, such as `"faucet"`, and `number`
-    /// distinguishes accounts with the same purpose.
+    /// An address determines its shard, so this tries keys until one falls into `shard`. `what`
+    /// names the account's purpose, such as `"faucet"`, and `number` distinguishes accounts with
+    /// the same purpose.
     fn account_in(&self, what: &str, number: usize, shard: ShardAddress) -> DevAccount {
         let found = self.candidates(what, number, shard).find(|account| account.shard == shard);
         found.expect("one address in 3^h falls into the wanted shard")
     }
 
-    /// Derives the faucet account of the replica with this index in every shard, in shard order.
     pub(crate) fn faucets(&self, replica: ReplicaIndex) -> Vec<DevAccount> {
         self.account_in_each("faucet", usize::from(replica.0))
     }
 
-    /// Derives the account that collects each shard's fees, in shard order.
     pub(crate) fn fee_accounts(&self) -> Vec<DevAccount> {
         self.account_in_each("fees", 0)
     }
@@ -264,9 +260,8 @@ impl Shape {
         )
     }
 
-    /// Returns the deterministic stream of keys in which `account_in` searches for an account of
-    /// `shard`. In a network of up to 27 shards, each shard has its own stream. In a larger
-    /// network, all shards search the same stream.
+    /// In a network of up to 27 shards, each shard has its own stream of keys. In a larger network,
+    /// all shards search the same stream.
     fn candidates(
         &self,
         what: &str,

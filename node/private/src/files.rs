@@ -1,5 +1,4 @@
-//! File and lock helpers for the private wallet's journals and cached data. They turn I/O errors
-//! into a `Failure`, the error that a command prints, and include the path in it.
+//! File and lock helpers for the private wallet's journals and cached data.
 
 use smt_base::durable;
 use smt_base::output::{Exit, Failure};
@@ -7,7 +6,6 @@ use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::Path;
 
-/// Reads a whole file. Returns `None` if the file does not exist.
 pub(crate) fn read(path: &Path) -> Result<Option<Vec<u8>>, Failure> {
     match std::fs::read(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -21,7 +19,6 @@ pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     made.and_then(|()| durable::replace(path, bytes)).map_err(|error| Failure::file(path, &error))
 }
 
-/// Deletes a file durably, if it exists.
 pub(crate) fn remove(path: &Path) -> Result<(), Failure> {
     match std::fs::remove_file(path).and_then(|()| path.parent().map_or(Ok(()), durable::sync_dir))
     {
@@ -47,7 +44,6 @@ pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
     }
 }
 
-/// Builds the error for a corrupt file, with `advice` on how to recover.
 pub(crate) fn damaged(path: &Path, advice: &str) -> Failure {
     Failure::text(Exit::Failed, "damaged", format!("{} is damaged; {advice}", path.display()))
 }

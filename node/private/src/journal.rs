@@ -1,10 +1,6 @@
 //! The wallet's durable record of one account's private payments in one network. It lets a repeated
 //! command continue an interrupted payment instead of paying twice.
 //!
-//! A payment is *open* until a command has printed its outcome. It consists of one or more
-//! *transfers*: calls to the shielded pool that spend notes and carry a zero-knowledge proof. A
-//! *withdrawal* is a payment from the pool to a public address.
-//!
 //! The journal is a directory with these files:
 //!
 //! | file | content |
@@ -12,10 +8,9 @@
 //! | `open` | the open payments, oldest first. The file exists only if there are any |
 //! | `ids/<keyed hash of a request id>` | the payment that has that id |
 //!
-//! An account has two secret seeds, one for its public payments and one for its private payments.
-//! Each file holds a nonce and an XChaCha20-Poly1305 ciphertext, whose key is derived from the seed
-//! for private payments. So a stolen disk reveals neither payees nor amounts. A paying command
-//! holds the directory's lock until it has printed its outcome.
+//! Each file holds a nonce and an XChaCha20-Poly1305 ciphertext, whose key is derived from the
+//! account's [seed](Seeds) for private payments. So a stolen disk reveals neither payees nor
+//! amounts. A paying command holds the directory's lock until it has printed its outcome.
 //!
 //! Replicas never see the request id of a private payment, because it would link the payment's
 //! transfers to each other and to the payer's records. So only this journal makes it pay once.
@@ -34,7 +29,6 @@ use smt_wallet::secret::{Seed, Seeds, random};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-/// The name of the file with the open payments.
 const OPEN: &str = "open";
 
 const NONCE_BYTES: usize = 24;
@@ -50,7 +44,8 @@ pub struct Request {
     pub memo: String,
 }
 
-/// A request and its progress. A payment may need several transfers, one after another.
+/// A request and its progress. A payment is *open* until a command has printed its outcome. It may
+/// need several [`Transfer`]s, one after another.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Payment {
     pub(crate) id: RequestId,
@@ -70,24 +65,19 @@ pub(crate) struct Payment {
     pub(crate) withdrawals: Vec<Seq>,
     /// The transfer that may already have been sent, and whose outcome is not known yet.
     pub(crate) pending: Option<Pending>,
-    /// Whether the payment needs no further transfer.
     pub(crate) is_complete: bool,
 }
 
 /// A transfer that is stored before it is sent, and kept until its outcome is known.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Pending {
-    /// The encoded `Transfer`, including its proof.
     pub(crate) transfer: Vec<u8>,
-    /// The amount that this transfer pays to the payee.
     pub(crate) amount: Amount,
     pub(crate) fees: Amount,
-    /// Whether the payment is complete once this transfer has run.
     pub(crate) is_last: bool,
 }
 
 impl Pending {
-    /// Decodes the stored transfer, so that it can be resent or its outcome looked up.
     pub(crate) fn transfer(&self) -> Result<Transfer, Failure> {
         let damaged = |_| {
             Failure::text(
@@ -101,7 +91,6 @@ impl Pending {
 }
 
 impl Payment {
-    /// Returns when the pending transfer expires, in milliseconds since 1970.
     pub(crate) fn expires_ms(&self) -> Option<u64> {
         Some(self.pending.as_ref()?.transfer().ok()?.spend.expires_ms())
     }
@@ -145,26 +134,23 @@ pub fn has_open_payments(network: &Network, owner: &Address) -> bool {
     dir_of(&journals_dir(network), owner).join(OPEN).exists()
 }
 
-/// Returns the directory of `owner`'s journal inside `parent`, the directory of all journals.
 fn dir_of(parent: &Path, owner: &Address) -> PathBuf {
     parent.join(hex::encode(owner.0))
 }
 
-/// Returns the path of the file for a request id. The name is a keyed hash, so that it does not
-/// reveal the id. The hash is keyed with the seed for public payments, because a public payment
-/// must find the file without having the other seed.
+/// The name of an id's file is a keyed hash, so that it does not reveal the id. The hash is keyed
+/// with the seed for public payments, because a public payment must find the file without having
+/// the other seed.
 fn id_file(dir: &Path, public: &Seed, id: RequestId) -> PathBuf {
     let secret = Seed::new(blake3::derive_key("smt-node private journal: name", public.as_bytes()));
     dir.join("ids").join(blake3::keyed_hash(secret.as_bytes(), &id.0).to_string())
 }
 
-/// Builds the error for an id that already belongs to the payment described by `other`.
 pub(crate) fn id_mismatch(other: &str) -> Failure {
     let text = format!("this id belongs to {other}; nothing was signed");
     Failure::text(Exit::Failed, "id_mismatch", text).with("final", true)
 }
 
-/// An account's journal.
 #[derive(Debug)]
 pub(crate) struct Journal {
     dir: PathBuf,
@@ -173,8 +159,6 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
-    /// Opens the account's journal and locks it exclusively. Fails with `busy` if another command
-    /// holds the lock.
     pub(crate) fn try_lock(parent: &Path, seeds: &Seeds) -> Result<Journal, Failure> {
         let journal = Journal::unlocked(parent, seeds);
         Ok(Journal { _lock: Some(files::try_lock(&journal.dir)?), ..journal })
@@ -190,7 +174,6 @@ impl Journal {
         }
     }
 
-    /// Reads the open payments, oldest first.
     pub(crate) fn open_payments(&self) -> Result<Vec<Payment>, Failure> {
         Ok(self.read(&self.dir.join(OPEN))?.unwrap_or_default())
     }
@@ -256,7 +239,6 @@ impl Journal {
         id_file(&self.dir, &self.seeds.public, id)
     }
 
-    /// Returns the cipher for the journal's files, keyed from the seed for private payments.
     fn cipher(&self) -> XChaCha20Poly1305 {
         let key = Seed::new(blake3::derive_key(
             "smt-node private journal: key",
@@ -265,8 +247,6 @@ impl Journal {
         XChaCha20Poly1305::new(key.as_bytes().into())
     }
 
-    /// Reads, decrypts and decodes a file of the journal. Returns `None` if the file does not
-    /// exist.
     fn read<T: Canonical>(&self, path: &Path) -> Result<Option<T>, Failure> {
         let Some(bytes) = files::read(path)? else { return Ok(None) };
         let plain = bytes
@@ -279,7 +259,6 @@ impl Journal {
             .ok_or_else(|| files::damaged(path, advice))
     }
 
-    /// Encrypts `value` with a new random nonce, and replaces the file atomically and durably.
     fn write(&self, path: &Path, value: &impl Canonical) -> Result<(), Failure> {
         let nonce = random::<NONCE_BYTES>()?;
         let sealed = self.cipher().encrypt(&XNonce::from(nonce), value.to_bytes().as_slice());
@@ -288,12 +267,11 @@ impl Journal {
     }
 }
 
-/// A locked journal, with the payments to close after the command has printed their outcomes.
 #[derive(Debug)]
 struct Closing(Journal, Vec<Payment>);
 
 impl Reported for Closing {
-    /// Closes the payments. The command calls this once it has printed their outcomes.
+    /// Closes the payments, once the command has printed their outcomes.
     fn note(&self) -> Result<(), Failure> {
         self.1.iter().try_for_each(|payment| self.0.close(payment))
     }

@@ -1,9 +1,7 @@
 //! The wallet for private payments, which `smt-node wallet` uses. [`smt_pool`] implements the
-//! shielded pool's notes and proofs. This crate adds network access and local storage.
-//!
-//! A *deposit* moves public money into the pool. A *transfer* is a call to the pool that spends
-//! notes, and a payment consists of one or more transfers. The pool lists all deposits and
-//! transfers in its *log*.
+//! shielded pool's notes and proofs. This crate adds network access and local storage. A payment
+//! consists of one or more [transfers](smt_pool::Transfer), which the pool lists in its
+//! [log](smt_pool::Log).
 //!
 //! | module | purpose |
 //! | --- | --- |

@@ -1,8 +1,7 @@
 //! The connection through which the wallet for private payments reads the shielded pool and submits
-//! *transfers*, the calls that spend notes.
+//! [`Transfer`]s.
 //!
-//! The endpoint is not trusted. The wallet relies only on *signed state*: values that are proven
-//! against a recent snapshot header, which the shard's committee has signed.
+//! The endpoint is not trusted. The wallet relies only on [signed state](Signed).
 //!
 //! A failure with `Exit::Unfinished` is not final: a retry can still succeed, and a payment can
 //! still go through.
@@ -26,14 +25,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(150);
 
 /// Signed state is refused if it is older than this duration plus two epochs, because older state
 /// could hide payments.
 const AGE_MAX: Duration = Duration::from_secs(60);
 
-/// The error kind for signed state that is too old.
 const STALE: &str = "stale_state";
 
 /// A connection to the endpoints of a network whose genesis the wallet has pinned.
@@ -46,9 +43,9 @@ pub struct Node {
     newest_epochs: RefCell<BTreeMap<ShardAddress, Epoch>>,
 }
 
-/// A value in an object's state, verified against a header that the object's committee has signed.
+/// A value in *signed state*: it is proven against a recent snapshot header that the object's
+/// committee has signed.
 pub(crate) struct Signed {
-    /// The value, or `None` if the key is proven to be absent.
     pub(crate) value: Option<Vec<u8>>,
     /// The time of the signed state, in microseconds since 1970.
     pub(crate) time_us: u64,
@@ -61,7 +58,7 @@ impl Node {
     /// `timeout` limits each wait for the network. Time spent on proving does not count.
     ///
     /// # Errors
-    /// The network is closed, which means that it restricts who can read its state.
+    /// The network is closed.
     pub fn new(remote: Remote, network: Network, timeout: Duration) -> Result<Node, Failure> {
         if network.genesis().is_closed() {
             let text = "private payments need an open network: a closed one gives users no proofs \
@@ -152,7 +149,7 @@ impl Node {
     }
 
     /// Calls the getter `method` of `object` with the single argument `number`, and returns its
-    /// encoded answer. `read` selects how fresh the state must be. The answer is not verified.
+    /// unverified answer.
     pub(crate) fn read(
         &self,
         object: &Address,
@@ -189,7 +186,7 @@ impl Node {
             caller: key.public(),
             lane,
             seq: Seq(0),
-            // `CALL_US` is the usual lifetime of a call. The call must not outlive its transfer.
+            // The call must not outlive its transfer.
             expires_us: time_us
                 .saturating_add(CALL_US)
                 .min(transfer.spend.expires_ms().saturating_mul(1_000)),
@@ -217,7 +214,6 @@ fn pool_dir(network: &Network) -> PathBuf {
 /// directory of the network that founded the pool. In contrast, each network has its own cached
 /// copy of the pool's log, because a restart can lose the log's last entries.
 pub(crate) fn journals_dir(network: &Network) -> PathBuf {
-    // This is the id of the network on which the pool was founded, which also names its directory.
     let founder = network.genesis().pool_origin(network.hash()).network;
     if founder == network.id() {
         pool_dir(network)
@@ -226,14 +222,12 @@ pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     }
 }
 
-/// Builds the retryable error for outdated signed state. `how` completes the sentence "the node's
-/// signed state …".
+/// Builds the retryable error "the node's signed state `how`".
 pub(crate) fn stale(how: &str) -> Failure {
     let text = format!("the node's signed state {how}; try again, or use another node (--rpc URL)");
     Failure::text(Exit::Unfinished, STALE, text)
 }
 
-/// Builds the retryable error for something, described by `what`, that is not in signed state yet.
 pub(crate) fn not_shown(what: &str) -> Failure {
     Failure::text(Exit::Unfinished, "not_shown", format!("no signed state shows {what} yet"))
 }

@@ -1,19 +1,13 @@
 //! Makes payments from the shielded pool for the wallet's commands, in such a way that a crash, a
 //! retry or a lying endpoint never causes a double payment.
 //!
-//! A *payment* is what the user asks for. It consists of one or more *transfers*, each of which
-//! spends up to two notes and carries a proof. A payment to a public address is a *withdrawal*. A
-//! payment is *open* until a command has printed its outcome.
-//!
-//! The pool lists the transfers that have run in its *log*. The wallet verifies that log against
-//! *signed state*, the state under a header that the pool's committee has signed.
-//!
-//! The rules are:
+//! A [`Payment`] consists of transfers, whose outcomes the wallet reads from the pool's log in
+//! [signed state](crate::node::Signed). The rules are:
 //!
 //! 1. A request continues the payment with the same id or, if it names none, an equal open payment.
 //! 2. A transfer is stored in the journal before it is sent. It is resent until signed state proves
-//!    that it has run, that another transfer has spent one of its notes (it is *superseded*), or
-//!    that it has expired.
+//!    that it has run, that another transfer has spent one of its notes (it is superseded), or that
+//!    it has expired.
 //! 3. Only then is the payment's next transfer made. A payment needs several transfers if small
 //!    notes have to be merged first, or if all notes are withdrawn.
 //! 4. A command that pays does not resend the transfers of other open payments, because the user
@@ -72,17 +66,12 @@ pub type BuyGas<'a> = &'a dyn Fn() -> Result<SecretKey, Failure>;
 /// Makes an account's private payments for one command, while holding the account's lock.
 pub struct Payer<'a> {
     node: &'a Node,
-    /// The pool with its current fees.
     pool: Pool,
-    /// The pool as the genesis names it, which provides the proving key.
     named: &'a NetworkPool,
     key: SpendingKey,
-    /// The address of the public account that belongs to the same wallet key.
     owner: Address,
     journal: Journal,
-    /// The verified copy of the pool's log.
     reader: Reader<'a>,
-    /// The prover, which is loaded when the first proof is needed.
     prover: Option<Prover>,
     /// How to get `gas_key`, until a transfer needs it.
     buy_gas: Option<BuyGas<'a>>,
@@ -147,13 +136,10 @@ impl<'a> Payer<'a> {
         say(&format!("id {}", payment.id));
         match self.complete(&mut payment, IfExpired::Renew) {
             Ok(()) => {
-                // After a request to pay everything, report what is still left in the account.
                 let account = || self.reader.log.scan(&self.key.viewing_key());
                 let left = payment.request.amount.is_none().then(|| account().balance());
                 let report =
                     report::paid(self.node, &self.pool, &payment, (is_resumed, is_named), left);
-                // The `reported` handle closes the payment in the journal once the report is
-                // printed.
                 Ok(Report { reported: Some(self.journal.closing(vec![payment])), ..report })
             }
             Err(failure) => {
@@ -181,11 +167,9 @@ impl<'a> Payer<'a> {
     }
 
     /// Drives a payment to completion. An error is final only if the payment has paid nothing and
-    /// none of its transfers can still run; otherwise it is marked as unfinished.
+    /// none of its transfers can still run.
     fn complete(&mut self, payment: &mut Payment, if_expired: IfExpired) -> Result<(), Failure> {
         self.make_transfers(payment, if_expired).map_err(|mut failure| {
-            // `can_be_void` holds if the payment is incomplete, has paid nothing, and has no
-            // pending transfer.
             if !payment.can_be_void() {
                 failure.exit = Exit::Unfinished;
                 // The error kind may come from the untrusted endpoint. Replace the two kinds that
@@ -211,8 +195,6 @@ impl<'a> Payer<'a> {
         })
     }
 
-    /// Makes and delivers one transfer after another, until the payment is complete or cannot
-    /// continue.
     fn make_transfers(
         &mut self,
         payment: &mut Payment,
@@ -268,15 +250,14 @@ impl<'a> Payer<'a> {
         Err(Failure::text(Exit::Unfinished, "unfinished", text))
     }
 
-    /// Builds and proves the payment's next transfer. Returns `None` if the payment has already
+    /// Builds and proves the payment's next transfer, or returns `None` if the payment has already
     /// withdrawn all notes.
     fn prove_next(&mut self, payment: &mut Payment) -> Result<Option<Pending>, Failure> {
-        // Find this key's unspent notes in the pool's log.
         let account = self.reader.log.scan(&self.key.viewing_key());
         let order = self.order(payment, &account)?;
         let time_ms = self.reader.state.time_us / 1_000;
-        // A `Draft` is a transfer without its proof. If two notes do not cover the order, it is a
-        // merge, which joins two notes and pays the payee nothing.
+        // If two notes do not cover the order, the draft is a merge, which joins two notes and pays
+        // the payee nothing.
         let draft =
             match Draft::new(&self.pool, &self.reader.log, &self.key, &account, &order, time_ms) {
                 Err(DraftError::Insufficient { .. } | DraftError::ZeroAmount)
@@ -297,9 +278,6 @@ impl<'a> Payer<'a> {
         Ok(Some(Pending { transfer, amount: draft.amount, fees: draft.fees, is_last }))
     }
 
-    /// Translates the payment's request into an `Order`, the instruction from which its next
-    /// transfer is built: a private payment (`Send`), a withdrawal of an amount (`Withdraw`), or a
-    /// withdrawal of whole notes (`Exit`).
     fn order(&self, payment: &mut Payment, account: &Account) -> Result<Order, Failure> {
         let Request { payee, amount, memo, .. } = payment.request.clone();
         if let Ok((_, payee)) = PrivateAddress::parse(&payee) {
@@ -320,9 +298,9 @@ impl<'a> Payer<'a> {
     /// Keeps a request to withdraw everything from taking notes that arrived after the withdrawal
     /// began.
     ///
-    /// Such a withdrawal normally uses *exits*, which are transfers that withdraw whole notes. If
-    /// the next exit would take more than is left of the original balance, this returns the exact
-    /// amount to withdraw instead. It returns `None` if an exit can be used.
+    /// Such a withdrawal normally uses exits, which are transfers that withdraw whole notes. If the
+    /// next exit would take more than is left of the original balance, this returns the exact
+    /// amount to withdraw instead.
     fn remaining_withdrawal(&self, payment: &mut Payment, account: &Account) -> Option<Amount> {
         let left = payment
             .all
@@ -352,9 +330,6 @@ impl<'a> Payer<'a> {
             .as_ref()
             .map_or(Ok(Status::Done(None)), |pending| self.deliver(pending))?;
         if let Status::Done(withdrawal) = status {
-            // Add the transfer to the payment's totals, and complete the payment if it was the
-            // last. `withdrawal` is the seq of the pool's public payment, if the transfer caused
-            // one.
             payment.advance(withdrawal)?;
         }
         payment.pending = None;
@@ -375,7 +350,6 @@ impl<'a> Payer<'a> {
         self.node.retry(|| {
             self.reader.refresh()?;
             let status = self.reader.status(&transfer);
-            // `Open` means that the transfer has not run, but still can.
             if status != Status::Open {
                 return Ok(status);
             }
@@ -385,14 +359,13 @@ impl<'a> Payer<'a> {
                     .or_else(|failure| explain_submit_error(failure, gas_key.is_some()))?;
                 acknowledged = Some(Instant::now());
             }
-            // This error makes `retry` pause and run the closure again, until the timeout.
             Err(not_shown("the transfer"))
         })
     }
 }
 
-/// Adds advice for the user to a failed submission. Returns `Ok` if the caller should just wait for
-/// signed state.
+/// Adds advice to a failed submission, or returns `Ok` if the caller should just wait for signed
+/// state.
 fn explain_submit_error(failure: Failure, has_gas_key: bool) -> Result<(), Failure> {
     // The gas errors can arise when the call is admitted or when it runs. The node's message
     // advises callers to pay with their own gas, but does not say that this identifies them.
@@ -412,7 +385,6 @@ fn explain_submit_error(failure: Failure, has_gas_key: bool) -> Result<(), Failu
         // The call expires no later than its transfer, and signed state will soon show whether the
         // transfer has run.
         "operation_expired" | "outcome_unknown" => return Ok(()),
-        // This field marks an error that comes from the pool's program.
         _ if failure.fields.contains_key("refused") => return explain_refusal(&failure),
         _ => return Err(failure),
     };
@@ -426,8 +398,6 @@ fn explain_submit_error(failure: Failure, has_gas_key: bool) -> Result<(), Failu
     ))
 }
 
-/// Turns the pool's refusal of a transfer into an error with advice.
-///
 /// The refusals `spent` and `expired` return `Ok`, because an earlier copy of the same transfer may
 /// have run. Signed state will soon show whether it has.
 fn explain_refusal(failure: &Failure) -> Result<(), Failure> {
@@ -446,8 +416,6 @@ fn explain_refusal(failure: &Failure) -> Result<(), Failure> {
     Err(Failure::text(Exit::Failed, &failure.kind, text))
 }
 
-/// Converts the reason why a transfer cannot be built, such as insufficient funds, into the error
-/// that the command prints.
 fn draft_failure(error: DraftError) -> Failure {
     let kind = match error {
         DraftError::Insufficient { .. } => {

@@ -1,12 +1,8 @@
 //! Locates a network's shielded pool for the wallet, and fetches its current fees and its proving
 //! key.
 //!
-//! The pool is a shared object. Its address is derived from its program and its *terms*: fixed
-//! parameters such as its verifying key and its base price of storage. The genesis determines both,
+//! The pool's address is derived from its program and its [`Terms`]. The genesis determines both,
 //! so the object at that address is the right one, no matter who has created it.
-//!
-//! The node is not trusted. *Signed state* means values that are proven against a header that the
-//! shard's committee has signed.
 
 use crate::files;
 use crate::node::{Node, not_shown};
@@ -75,13 +71,11 @@ impl NetworkPool {
         let query = ObjectQuery { object: node.network.show(&self.address).into() };
         match node.retry(|| node.remote.call::<methods::GetObject>(&query)) {
             Err(failure) if failure.kind == ErrorKind::UnknownObject.word() => Ok(false),
-            // `unsettled` marks an error as not final, since an earlier command may have paid.
             found => found.map(|_| true).map_err(unsettled),
         }
     }
 
-    /// Reads the pool's `Head` from the newest signed state. The head holds the length and digest
-    /// of the pool's log of deposits and transfers. Also returns the time of that state, in
+    /// Reads the pool's [`Head`] from the newest signed state, with that state's time in
     /// microseconds. Fails until the pool exists and its whole proving key has been uploaded.
     pub(crate) fn head(&self, node: &Node) -> Result<(Head, u64), Failure> {
         let signed = node.signed(&self.address, HEAD_KEY)?;
@@ -96,7 +90,6 @@ impl NetworkPool {
     pub(crate) fn priced(&self, node: &Node) -> Result<Pool, Failure> {
         let mut doublings = 0;
         if let Some(prices) = node.network.genesis().limits.prices {
-            // Read from signed state how many units of storage the pool's shard has sold.
             let in_use: u32 = node.retry(|| node.shard_counter(UNITS_KEY))?;
             let ahead = in_use.saturating_add(UNITS_AHEAD).min(prices.units_max.saturating_sub(1));
             // The pool's storage fee is based on the unit price in its terms, doubled `doublings`
@@ -135,13 +128,11 @@ impl NetworkPool {
     }
 
     /// Downloads the proving key part by part from the pool's object, and verifies it against the
-    /// hash in the pool's terms. A part that is not of full length ends the download.
+    /// hash in the pool's terms.
     fn fetch_key(&self, node: &Node) -> Result<KeyFile, Failure> {
         say("fetching the pool's proving key, which has about 5 MB; that happens once");
         let mut file = KeyFile::default();
         for number in 0..u32::MAX {
-            // Call the pool's getter `KEY_PART`. `None` leaves the state's freshness at the
-            // default.
             let part = Vec::<u8>::from_bytes(&node.read(&self.address, KEY_PART, number, None)?)
                 .unwrap_or_default();
             let is_whole = part.len() == smt_pool::KEY_PART_BYTES;

@@ -1,12 +1,10 @@
-//! Keeps the wallet's verified copy of the shielded pool's log.
+//! Keeps the wallet's verified copy of the shielded pool's [`Log`].
 //!
-//! The *pool's log* has one entry for each deposit and for each *transfer*, a call that spends
-//! notes. It is data in the pool's object, and is distinct from the shard's log of operations. The
+//! That log is data in the pool's object, and is distinct from the shard's log of operations. The
 //! wallet reads all of it to find the user's notes and the outcomes of the user's transfers.
 //!
-//! The endpoint is not trusted, so the entries are verified against the log's *head*: its length
-//! and digest. The head is read from *signed state*, the state under a header that the pool's
-//! committee has signed.
+//! The endpoint is not trusted, so the entries are verified against the log's [`Head`] in [signed
+//! state](crate::node::Signed).
 
 use crate::files;
 use crate::node::{Node, not_shown, stale};
@@ -19,7 +17,6 @@ use smt_wallet::ids::unsettled;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// The interval between progress reports.
 const PROGRESS: Duration = Duration::from_secs(2);
 
 /// The minimum number of recent entries that a command fetches, even if the wallet already has
@@ -28,7 +25,6 @@ const FETCHED_MIN: usize = 512;
 
 const OLDER: &str = "is older than one that this wallet has seen";
 
-/// Fetches the pool's log and current fees, for a command that is about to pay.
 pub(crate) fn open_for_payment<'a>(
     node: &'a Node,
     pool: &'a NetworkPool,
@@ -49,7 +45,6 @@ fn first_to_fetch(stored: usize, all: usize) -> usize {
     all.saturating_sub(all.checked_rem(block).unwrap_or(0)).saturating_sub(block)
 }
 
-/// The pool's head and the time, as read from signed state.
 #[derive(Clone, Debug)]
 pub(crate) struct State {
     pub(crate) head: Head,
@@ -81,7 +76,7 @@ impl<'a> Reader<'a> {
         let stored = files::read(&source.path())?;
         let mut stored =
             stored.and_then(|bytes| Vec::<Entry>::from_bytes(&bytes).ok()).unwrap_or_default();
-        // Passing 0 accepts a head of any length for now. The end of this function explains why.
+        // Accept a head of any length for now, as the end of this function explains.
         let (seen, state) = (stored.len(), node.retry(|| source.state(0))?);
         stored.truncate(first_to_fetch(seen, state.head.entries as usize));
         let log = match source.extend(&stored, &state.head, seen) {
@@ -116,7 +111,6 @@ impl<'a> Reader<'a> {
         if reader.log.entries().len() < seen { Err(stale(OLDER)) } else { Ok(reader) }
     }
 
-    /// Extends the log to the newest signed head.
     pub(crate) fn refresh(&mut self) -> Result<(), Failure> {
         let seen = self.log.entries().len();
         let state = self.source.state(seen)?;
@@ -128,13 +122,11 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Returns the status of a transfer according to the verified log.
     pub(crate) fn status(&self, transfer: &Transfer) -> Status {
         self.log.status(transfer, self.state.log_time_us / 1_000)
     }
 }
 
-/// Fetches the pool's head and entries from the endpoint, and saves the verified log to disk.
 struct Source<'a> {
     node: &'a Node,
     pool: &'a NetworkPool,
@@ -158,8 +150,8 @@ impl Source<'_> {
         Ok(State { head, time_us, log_time_us })
     }
 
-    /// Fetches the entries between `known` and `head`, and verifies the whole log. Saves the log to
-    /// disk if it has more than `stored` entries.
+    /// Fetches the entries between `known` and `head`, verifies the whole log, and saves it if it
+    /// has more than `stored` entries.
     fn extend(&self, known: &[Entry], head: &Head, stored: usize) -> Result<Log, Failure> {
         let (mut entries, mut reported) = (known.to_vec(), Instant::now());
         while let Some(from) = u32::try_from(entries.len()).ok().filter(|from| *from < head.entries)
@@ -171,13 +163,11 @@ impl Source<'_> {
             let text =
                 "the node does not send all entries of the pool; use another node (--rpc URL)";
             let withheld = || Failure::text(Exit::Unfinished, "incomplete_log", text);
-            // `retry` repeats this until the timeout while it fails with `Exit::Unfinished`.
             let fetch = || {
                 Some(self.page(from, None)?).filter(|page| !page.is_empty()).ok_or_else(withheld)
             };
             entries.extend(self.node.retry(fetch)?);
         }
-        // `Log::new` verifies the entries against the head's length and digest.
         let log = Log::new(entries, head).map_err(|_| false_log())?;
         if log.entries().len() > stored {
             files::write(&self.path(), &log.entries().to_vec().to_bytes())?;
@@ -185,14 +175,12 @@ impl Source<'_> {
         Ok(log)
     }
 
-    /// Fetches one page of unverified entries, starting at index `from`.
     fn page(&self, from: u32, read: Option<ReadMode>) -> Result<Vec<Entry>, Failure> {
         Vec::<Entry>::from_bytes(&self.node.read(&self.pool.address, ENTRIES, from, read)?)
             .map_err(|_| false_log())
     }
 }
 
-/// Builds the error for entries that cannot be decoded or do not match the signed head.
 fn false_log() -> Failure {
     let text = "the node has sent other entries of the pool than its committee has signed; use \
                 another node (--rpc URL)";

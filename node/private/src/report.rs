@@ -1,10 +1,4 @@
-//! Builds the output of the wallet's commands for private payments. Each `Report` has a text for
-//! people and a JSON form for scripts.
-//!
-//! To *shield* is to deposit public money into the shielded pool, and to *unshield* is to withdraw
-//! it. A payment from the pool consists of *transfers*, calls that spend notes, which the pool
-//! lists in its *log*. A payment is *open* until a command has printed its outcome. *Signed state*
-//! is state that is proven against a header that the pool's committee has signed.
+//! Builds the output of the wallet's commands for private payments.
 
 use crate::journal::{Journal, Payment, Pending, Request};
 use crate::node::{Node, journals_dir};
@@ -71,7 +65,6 @@ pub fn balance(
     key: &ViewingKey,
     owner: Option<&Seeds>,
 ) -> Result<Report, Failure> {
-    // Fetch and verify the pool's log, in which `scan` then finds the notes of this viewing key.
     let reader = Reader::open(node, pool)?;
     let (account, pool, time_us) =
         (reader.log.scan(key), node.network.show(&pool.address), reader.state.time_us);
@@ -118,7 +111,6 @@ pub fn open_payments(network: &Network, seeds: &Seeds) -> Result<Vec<(String, Va
         .collect())
 }
 
-/// Formats an open payment and its deadline as a line of text and as a JSON object.
 fn open_payment(payment: &Payment) -> (String, Value) {
     let (Request { payee, amount, memo }, expiry) = (&payment.request, expiry(payment));
     let until =
@@ -133,7 +125,6 @@ fn open_payment(payment: &Payment) -> (String, Value) {
     (format!("a private payment of {}{until}", describe_request(&payment.request)), json)
 }
 
-/// Formats the time at which a payment's pending transfer expires.
 pub(crate) fn expiry(payment: &Payment) -> Option<String> {
     payment.expires_ms().map(Duration::from_millis).map(time)
 }
@@ -150,8 +141,6 @@ pub fn history(node: &Node, pool: &NetworkPool, key: &ViewingKey) -> Result<Repo
     Ok(Report::new(human, json!({ "pool": node.network.show(&pool.address), "entries": entries })))
 }
 
-/// Formats one event of an account's history as a line of text and as a JSON object. A withdrawal
-/// includes the id of the public payment that the pool has made for it.
 fn format_event(
     node: &Node,
     pool: &NetworkPool,
@@ -193,7 +182,7 @@ fn format_event(
     (text, json)
 }
 
-/// Formats a time as RFC 3339. The time is capped at `TIME_MAX`, so that formatting cannot fail.
+/// The time is capped at `TIME_MAX`, so that formatting cannot fail.
 fn time(since_1970: Duration) -> String {
     humantime::format_rfc3339_seconds(
         UNIX_EPOCH.checked_add(since_1970.min(TIME_MAX)).unwrap_or(UNIX_EPOCH),
@@ -243,7 +232,6 @@ pub(crate) fn shielded(
     Report::new(human, json)
 }
 
-/// Returns the ids of the public payments by which the pool has paid out a withdrawal.
 fn ids(pool: &Pool, payment: &Payment) -> Vec<String> {
     payment
         .withdrawals
@@ -281,7 +269,6 @@ pub(crate) fn paid(
              or if the payment has not reached it"
         )
     }));
-    // Add a line of explanation if an earlier command has made the payment.
     human.push_str(resumed(is_resumed, is_named));
     let json = json!({
         "stage": "final",
@@ -344,7 +331,6 @@ pub(crate) fn finished(
     Err(failure)
 }
 
-/// Formats a request as "AMOUNT to PAYEE", or as "everything to PAYEE" if it has no amount.
 fn describe_request(request: &Request) -> String {
     format!(
         "{} to {}",

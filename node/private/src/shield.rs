@@ -45,7 +45,6 @@ pub fn shield(
     if let Some(id) = once.named()? {
         crate::check_public(&node.network, &seeds.public, id)?;
     }
-    // `head` proves that the pool is ready, and `priced` fetches its current fees.
     let pool =
         node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(unsettled)?;
     report::announce_fees(&pool);

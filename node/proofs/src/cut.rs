@@ -1,11 +1,5 @@
-//! Decides whether a triangle of shards needs a new `Step` proof, and plans that proof. A *worker*,
-//! a prover process, does this in each *proof round*: a round of the global cut that is to be
-//! proven. Workers submit their proofs to the triangle's nodes, which hold them.
-//!
-//! A `Step` advances each shard of its triangle from the header in the previous proof, the *proven*
-//! header, to a later one. A [`Cut`] holds the headers that this round's proof should reach. A
-//! claim is *balanced* if its proof has also checked the sums of the money that the shards have
-//! sent and received.
+//! Decides whether a triangle of shards needs a new `Step` proof in a [proof round](crate::Rounds),
+//! and plans that proof.
 
 use crate::job::{Circuit, Job};
 use crate::round_proof::RoundProof;
@@ -24,13 +18,11 @@ use std::time::Duration;
 pub(crate) struct Cut {
     triangle: ShardAddress,
     round: u64,
-    /// The shards' headers at genesis, in shard order.
     genesis: Vec<SnapshotHeader>,
     /// The shards' headers in this round, in shard order. A shard with `None` keeps its proven
     /// header.
     headers: Vec<Option<CertifiedHeader>>,
     /// The root of the nodes' proof, if `fetch` found that no shard has changed since that proof.
-    /// It is `None` if a shard has changed, or if the nodes held no proof.
     unchanged: Option<Field>,
 }
 
@@ -61,9 +53,9 @@ impl Cut {
 
     /// Returns whether `proof` is recent enough for this cut, so that no new `Step` is needed.
     ///
-    /// The proof must be balanced. It then qualifies if none of its headers is older than the
-    /// cut's. A proof with older headers qualifies only if `fetch` has compared that very proof
-    /// with the cut, and found that no shard has changed.
+    /// The proof must be [balanced](smt_types::claim::Claim::balanced). It then qualifies if none of its
+    /// headers is older than the cut's. A proof with older headers qualifies only if `fetch` has
+    /// compared that very proof with the cut, and found that no shard has changed.
     ///
     /// The reason is that an attacker could keep replacing the nodes' proof with other valid proofs
     /// whose headers are older than the cut's. Those proofs do not qualify, so the worker proves
@@ -78,9 +70,9 @@ impl Cut {
     /// Plans the next `Step` towards this cut. The `Step` starts from `previous`, or from genesis
     /// if `previous` is `None`.
     ///
-    /// When a shard's committee changes, only the old committee's last (*closing*) header names the
-    /// next committee, so no `Step` can skip that header. If any shard has a closing header before
-    /// its header in this cut, the job advances only to the closing headers and is not balanced. A
+    /// When a shard's committee changes, only the old committee's closing header names the next
+    /// committee, so no `Step` can skip that header. If any shard has a closing header before its
+    /// header in this cut, the job advances only to the closing headers and is not balanced. A
     /// further `Step` then continues from there.
     pub(crate) fn job(
         &self,
@@ -91,8 +83,8 @@ impl Cut {
         let old = previous.map_or(self.genesis.as_slice(), RoundProof::headers);
         let (mut closings, mut newest) = (Vec::new(), Vec::new());
         for (old, new) in self.newer_than(old) {
-            // `succession` lists the shard's committees. Find the hand-over, if any, that has
-            // closed the committee which served in the epoch after the proven header.
+            // Find the hand-over, if any, that has closed the committee which served in the epoch
+            // after the proven header.
             let succession = source.succession(old.shard)?;
             let hand_over = old.epoch.next().and_then(|next| succession.hand_over_after(next));
             match hand_over.filter(|closing| closing.header.epoch < new.header.epoch) {
@@ -120,8 +112,6 @@ impl Cut {
         Ok(Job { round: self.round, triangle, claim, circuit: Circuit::Step(Box::new(step)) })
     }
 
-    /// Returns the pairs (old header, this cut's header) of the shards whose header in this cut is
-    /// later than the one in `old`.
     fn newer_than<'a>(
         &'a self,
         old: &'a [SnapshotHeader],
@@ -131,8 +121,6 @@ impl Cut {
         pairs.filter(|(old, new)| new.header.epoch > old.epoch)
     }
 
-    /// Returns whether any shard needs a new proof: its state, committee or rules differ from
-    /// those proven in `held`, or its header is at least `rest` later.
     fn has_changed(
         &self,
         source: &dyn Source,
@@ -159,9 +147,8 @@ impl Cut {
     }
 }
 
-/// Fetches the parts that make up a header's state root, so that two states can be compared. The
+/// Fetches the parts of a header's state root, or `None` if the source has no matching ones. The
 /// history's digest is set to zero, because it changes even in an epoch in which nothing happens.
-/// Returns `None` if the source lacks the parts, or if they do not match the header.
 fn comparable_state(
     source: &dyn Source,
     header: &SnapshotHeader,

@@ -1,10 +1,9 @@
 //! Decides which recursive proofs a node keeps, so that it can serve them to clients and to
-//! *workers*, the prover processes that make them.
+//! [workers](crate::Worker).
 //!
-//! A *proof round* is a round of the global cut that workers prove. For each recent proof round, a
-//! node keeps one proof of each proven triangle that contains its shard. The smallest of these
-//! triangles is proven by a `Step`, and each larger triangle by a `Join` of its three parts. The
-//! proof of the whole network is the *global proof*.
+//! For each recent [proof round](Rounds), a node keeps one proof of each proven triangle that
+//! contains its shard. The smallest of these triangles is proven by a `Step`, and each larger
+//! triangle by a `Join` of its three parts.
 //!
 //! Anybody can make valid proofs, so validity is not enough. The node keeps a proof only if:
 //!
@@ -62,7 +61,8 @@ pub enum Refusal {
     Path(ShardAddress),
 }
 
-/// A global proof, with the path from the node's own shard up to its root.
+/// A *global proof*, which is the proof of the whole network, with the path from the node's own
+/// shard up to its root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Top {
     /// The proof of the whole network.
@@ -82,18 +82,13 @@ pub struct Held {
     tiling: Tiling,
     rounds: Rounds,
     triangles: BTreeMap<ShardAddress, Triangle>,
-    /// The newest global proof, if the node has one.
     top: Option<Arc<Top>>,
 }
 
-/// The kept proofs of one triangle, and the genesis values against which new proofs are checked.
 #[derive(Clone, Debug)]
 struct Triangle {
-    /// The Merkle root over the triangle's headers at genesis.
     origin: Field,
-    /// The money in the triangle at genesis.
     supply: u128,
-    /// The triangle's proofs, keyed by round.
     proofs: BTreeMap<u64, RoundProof>,
 }
 
@@ -117,8 +112,6 @@ impl Held {
                 Triangle { origin: tree.root(triangle)?, supply, proofs: BTreeMap::new() },
             ))
         };
-        // Level 0 is the whole network, and `step_level` is that of the triangles that `Step`s
-        // prove.
         let triangles = (0..=tiling.step_level()).map(at_level).collect::<Option<_>>()?;
         Some(Held { shard, tiling, rounds, triangles, top: None })
     }
@@ -229,7 +222,6 @@ impl Held {
             .up_to(triangle, round)
             .filter(|old| old.root() == offered.root())
             .map_or(round, |old| old.round);
-        // `back_from` lists the proof rounds from `round` backwards.
         let rounds =
             self.rounds.back_from(round).take_while(|earlier| *earlier >= since).take(ROUNDS_MAX);
         let first_round = self.first_round();
@@ -261,7 +253,6 @@ impl Held {
         if self.tiling.has_joins() { offered.round.max(self.first_round()) } else { 0 }
     }
 
-    /// Returns the round of the global proof, which is the oldest round that is kept.
     fn first_round(&self) -> u64 {
         self.top.as_ref().map_or(0, |top| top.global.round)
     }
@@ -270,16 +261,12 @@ impl Held {
         self.triangles.get(&triangle).ok_or(Refusal::Elsewhere(triangle))
     }
 
-    /// Returns the triangle's latest proof for `round` or an earlier round.
     fn up_to(&self, triangle: ShardAddress, round: u64) -> Option<&RoundProof> {
         self.all(triangle).rfind(|held| held.round <= round)
     }
 
-    /// Checks that the proof's round is a proof round that has ended, and that no header is stamped
-    /// after the round's end. A header that is far ahead of the node's clock is exempt.
     fn check_round(&self, offered: &RoundProof, now_us: u64) -> Result<(), Refusal> {
         let (round, end_us) = (offered.round, self.rounds.end_us(offered.round));
-        // `Rounds::up_to` returns the latest proof round that is not after `round`.
         if self.rounds.up_to(round) != round {
             return Err(Refusal::Round(round));
         }
@@ -292,7 +279,7 @@ impl Held {
     }
 
     /// Returns the kept proofs between the node's shard and `offered`, from the `Step` upwards.
-    /// Fails unless each of these proofs is one of the three that the next higher proof has joined.
+    /// Fails unless each is one of the three that the next higher proof has joined.
     fn below(&self, offered: &RoundProof) -> Result<Vec<RoundProof>, Refusal> {
         let (round, mut path) = (self.round_of(offered), Vec::new());
         for triangle in self
@@ -315,15 +302,13 @@ impl Held {
 }
 
 impl Top {
-    /// Builds the Merkle path from the header of `shard` to the root of `global`. The lower
-    /// siblings come from the headers in the `Step`, and each `Join` above it adds the roots of its
-    /// other two parts. Returns `None` if the proofs do not contain the shard.
+    /// Builds the Merkle path from the header of `shard` to the root of `global`. Returns `None` if
+    /// the proofs do not contain the shard.
     fn new(shard: ShardAddress, global: RoundProof, lower: Vec<RoundProof>) -> Option<Top> {
         let mut upwards = lower.iter().chain([&global]);
         let step = upwards.next()?;
         let (index, header) =
             (0..).zip(step.headers()).find(|(_, header)| header.shard == shard)?;
-        // This is the shard's address relative to the `Step`'s triangle.
         let within = ShardAddress::new(shard.level().checked_sub(step.triangle().level())?, index)?;
         let leaves: Vec<Field> = step.headers().iter().map(SnapshotHeader::poseidon).collect();
         let mut siblings = GlobalPath::of(&leaves, within)?.siblings.into_inner();

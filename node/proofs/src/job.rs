@@ -1,5 +1,4 @@
-//! A *job* describes one proof that a *worker*, a prover process, has to make. `Worker` plans the
-//! job, and the prover computes the proof from the circuit inputs in it.
+//! The proofs that a [`Worker`](crate::Worker) plans and the prover computes.
 
 use crate::round_proof::{Below, RoundProof};
 use smt_types::ShardAddress;
@@ -41,9 +40,6 @@ impl Job {
         }
     }
 
-    /// Combines the job with its finished `proof` into the form that is submitted to nodes. That
-    /// form also carries the headers that a `Step` has proven, or the three proofs that a `Join`
-    /// has combined.
     pub(crate) fn with_proof(self, proof: [u8; PROOF_BYTES]) -> RoundProof {
         let Job { round, triangle, claim, circuit } = self;
         let below = match circuit {

@@ -1,9 +1,8 @@
 //! The rules for making and keeping recursive proofs in a running network.
 //!
-//! *Workers* are prover processes, which make the proofs and submit them to nodes. Nodes keep the
-//! proofs and serve them to clients and other workers. This crate contains the decisions of both
-//! sides, and uses no clocks, sockets or disks. `docs/internals/proof-workers.md` gives the reasons
-//! for the rules.
+//! [Workers](Worker) make the proofs and submit them to nodes. Nodes keep the proofs and serve them
+//! to clients and other workers. This crate contains the decisions of both sides, and uses no
+//! clocks, sockets or disks. `docs/internals/proof-workers.md` gives the reasons for the rules.
 //!
 //! | item | decides |
 //! | --- | --- |

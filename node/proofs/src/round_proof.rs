@@ -1,16 +1,13 @@
-//! A triangle's proof, with the data that is sent along with it between nodes and *workers* (prover
-//! processes). This module also decides which of two proofs is newer.
-//!
-//! A `Step` proves the headers of a triangle's shards, and a `Join` combines the proofs of a
-//! triangle's three *parts*. A *proof round* is a round of the global cut that workers prove.
+//! A triangle's proof, with the data that is sent along with it between nodes and
+//! [workers](crate::Worker).
 
 use smt_types::claim::{Claim, TriangleProof};
 use smt_types::crypto::Field;
 use smt_types::{ShardAddress, SnapshotHeader};
 use std::sync::Arc;
 
-/// The proof of a triangle in one proof round. A triangle that does not change keeps the same proof
-/// for many rounds.
+/// The proof of a triangle in one [proof round](crate::Rounds). A triangle that does not change
+/// keeps the same proof for many rounds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoundProof {
     /// The proof round. The proof does not commit to it, so anybody can relabel a proof.

@@ -1,12 +1,12 @@
-//! Selects the *proof rounds*: the rounds of the global cut that *workers* (prover processes)
-//! prove. Workers and nodes compute the same schedule independently.
+//! Selects the rounds of the global cut that are proven.
 
 use smt_types::claim::Tiling;
 
 /// The shortest time between two proof rounds in a network that needs `Join`s, in microseconds.
 const PERIOD_US: u64 = 60_000_000;
 
-/// The schedule that determines which rounds of the global cut are proof rounds.
+/// The schedule of the *proof rounds*: the rounds of the global cut that [workers](crate::Worker)
+/// prove.
 ///
 /// Only proofs of the same global cut can be joined, so workers that never talk to each other must
 /// choose the same round. They choose the multiples of `period`, about one round per minute. A
@@ -14,7 +14,6 @@ const PERIOD_US: u64 = 60_000_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rounds {
     round_us: u64,
-    /// The number of rounds from one proof round to the next.
     period: u64,
 }
 
@@ -34,7 +33,6 @@ impl Rounds {
         round.saturating_sub(round.checked_rem(self.period).unwrap_or_default())
     }
 
-    /// Returns the proof round `round` and all earlier proof rounds, newest first.
     pub(crate) fn back_from(self, round: u64) -> impl Iterator<Item = u64> {
         std::iter::successors(Some(round), move |round| round.checked_sub(self.period))
     }

@@ -1,7 +1,5 @@
-//! The interface through which a *worker*, a prover process, reads headers and proofs from the
-//! network. The prover implements it with RPC calls, and tests with a simulated network.
-//!
-//! A *proof round* is a round of the global cut that workers prove.
+//! The interface through which a [`Worker`](crate::Worker) reads headers and proofs from the
+//! network.
 
 use crate::round_proof::RoundProof;
 use smt_types::claim::ClaimError;

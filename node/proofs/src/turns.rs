@@ -1,15 +1,15 @@
-//! Assigns each proof to a *worker* (a prover process), and decides how long other workers wait
+//! Assigns each proof to a [`Worker`](crate::Worker), and decides how long other workers wait
 //! before they take over. Workers do not talk to each other, so each computes this from triangle
 //! addresses alone.
 //!
-//! A worker's *home* is the triangle in which it makes all proofs. The `Join` of a larger triangle
-//! T belongs to the worker whose home has T's address followed by the trits 1, 0, …, 0. For
-//! example, if homes have three trits, worker `210` joins triangle `2`, and worker `100` joins the
-//! whole network. So each worker owns at most one `Join` outside its home.
+//! The `Join` of a triangle T that is larger than a worker's [home](crate::Settings::home) belongs
+//! to the worker whose home has T's address followed by the trits 1, 0, …, 0. For example, if homes
+//! have three trits, worker `210` joins triangle `2`, and worker `100` joins the whole network. So
+//! each worker owns at most one `Join` outside its home.
 //!
-//! Waiting is measured in *turns*, whose length the worker chooses. If a proof is missing, other
-//! workers take over in the order of their addresses, in *waves* that double in size: one worker
-//! after one turn, two more after two turns, four more after three turns, and so on.
+//! Waiting is measured in [turns](crate::Settings::patience). If a proof is missing, other workers
+//! take over in the order of their addresses, in *waves* that double in size: one worker after one
+//! turn, two more after two turns, four more after three turns, and so on.
 
 use smt_types::ShardAddress;
 use smt_types::claim::Tiling;
@@ -26,21 +26,19 @@ pub(crate) fn before_joining(home: ShardAddress, triangle: ShardAddress) -> u32 
     wave(home, workers / 3, workers)
 }
 
-/// Returns how many turns the worker of `home` waits before it proves `part` itself. `part` is a
-/// sibling of a triangle that contains `home`. The result is at least 1.
+/// Returns how many turns the worker of `home` waits before it proves `part` itself. The result is
+/// at least 1.
 pub(crate) fn before_taking_over(tiling: Tiling, home: ShardAddress, part: ShardAddress) -> u32 {
     let inside = workers_in(part, home);
     // Count the waves from the last worker in `part`, so that the first worker after `part` is the
     // first to take over. Positions are relative to the parent triangle of `part`.
     let last = (part.index() % 3).saturating_add(1).saturating_mul(inside).saturating_sub(1);
-    // Levels count down from the whole network, and `step_level` is that of the triangles that
-    // `Step`s prove. So this is the number of levels of `Join`s in `part`.
+    // The number of levels of `Join`s in `part`.
     let levels = u32::from(tiling.step_level().saturating_sub(part.level()));
     wave(home, last, inside.saturating_mul(3))
         .saturating_add(levels.saturating_mul(TURNS_PER_LEVEL))
 }
 
-/// Returns how many triangles of the size of `home` make up `triangle`.
 fn workers_in(triangle: ShardAddress, home: ShardAddress) -> u32 {
     ShardAddress::count(home.level().saturating_sub(triangle.level()))
 }

@@ -11,8 +11,7 @@ use smt_types::crypto::Field;
 use smt_types::{Canonical, ShardAddress, SnapshotHeader};
 use std::sync::Arc;
 
-/// The size limit for one encoded header or joined proof, in bytes. It is enough even for a network
-/// with the greatest possible number of levels.
+/// The size limit for one encoded header or joined proof, in bytes.
 const ITEM_BYTES_MAX: usize = 2048;
 
 /// The reason why a proof in JSON cannot be decoded.
@@ -108,7 +107,6 @@ impl RoundProof {
     }
 }
 
-/// Decodes each of `items` from its canonical bytes. `field` names the JSON field in an error.
 fn decode<T: Canonical>(field: &'static str, items: &[HexBytes]) -> Result<Vec<T>, Malformed> {
     let items = items.iter().map(|item| T::from_bytes(&item.0, ITEM_BYTES_MAX));
     items.collect::<Result<_, _>>().map_err(|error| Malformed::Item(field, error.to_string()))

@@ -1,17 +1,15 @@
-//! Decides what a *worker*, a process that makes recursive proofs, does next. Workers do not talk
-//! to each other. They submit their proofs to nodes, and fetch other workers' proofs from nodes.
+//! Decides what a [`Worker`] does next. Workers do not talk to each other. They submit their proofs
+//! to nodes, and fetch other workers' proofs from nodes.
 //!
-//! A worker picks the newest *proof round*, a round of the global cut that is to be proven. It
-//! normally stays with that round until there is a *global proof*, a proof of the whole network.
+//! A worker picks the newest [proof round](crate::Rounds). It normally stays with that round until
+//! there is a proof of the whole network.
 //!
-//! The worker first proves its own triangle, its *home*, and then climbs towards the root. At each
+//! The worker first proves its [home](Settings::home), and then climbs towards the root. At each
 //! level it waits for the proofs of the two sibling triangles, and then for the `Join` of all
 //! three. If a proof is overdue, the worker makes it itself, so a single surviving worker can
-//! finish the round, however slow it is. Waiting is measured in *turns* (see `Settings::patience`).
+//! finish the round, however slow it is.
 //!
-//! To find its next action, the worker runs a *search*: a walk through the tree of proofs, which
-//! stops at the first proof that the nodes lack. The worker needs no storage, because all of its
-//! state can be fetched or computed again.
+//! The worker needs no storage, because all of its state can be fetched or computed again.
 
 use crate::cut::Cut;
 use crate::job::{Circuit, Job};
@@ -34,8 +32,8 @@ const MOVES_MAX: u8 = 2;
 pub struct Settings {
     /// The tiling, which determines the circuit that proves each triangle.
     pub tiling: Tiling,
-    /// The triangle in which this worker makes all proofs. It is a `Step`'s triangle or a larger
-    /// one.
+    /// The worker's *home*, the triangle in which it makes all proofs. It is a `Step`'s triangle or
+    /// a larger one.
     pub home: ShardAddress,
     /// The minimum length of a turn, the unit of waiting for another worker. A turn also lasts at
     /// least twice as long as this worker's last proof took.
@@ -58,16 +56,14 @@ pub enum Action {
     Rest,
 }
 
-/// Plans the proofs of one process.
+/// Plans the proofs of one worker, a process that makes recursive proofs.
 #[derive(Debug)]
 pub struct Worker {
     settings: Settings,
-    /// The time that this worker needed for its last proof.
     last_proof_time: Duration,
     round: Round,
 }
 
-/// A worker's state for the proof round that it is working on.
 #[derive(Debug, Default)]
 struct Round {
     number: u64,
@@ -76,9 +72,7 @@ struct Round {
     is_open: bool,
     /// The number of unfinished rounds that the worker has left in a row to reach this one.
     moves: u8,
-    /// The headers that have been fetched for each `Step`'s triangle in this round.
     cuts: BTreeMap<ShardAddress, Cut>,
-    /// The last proof that this worker has made for each triangle.
     made: BTreeMap<ShardAddress, RoundProof>,
     /// The time since which the worker has been waiting for each triangle's proof.
     ///
@@ -112,20 +106,15 @@ impl Worker {
 
     /// Returns the worker's next action. `now` is the time elapsed since any fixed moment.
     ///
-    /// If the worker has finished its round, or has been stuck for more than one turn per level of
-    /// proofs, it first moves to the newest round. It then searches for the first missing proof.
-    ///
     /// # Errors
     /// [`WorkError`]. Try again after a pause.
     pub fn next(&mut self, source: &dyn Source, now: Duration) -> Result<Action, WorkError> {
         let turn = self.settings.patience.max(self.last_proof_time.saturating_mul(2));
-        // There are `step_level` levels of `Join`s, and one level of `Step`s.
         let limit =
             turn.saturating_mul(u32::from(self.settings.tiling.step_level()).saturating_add(1));
         if !self.round.is_open
             || self.round.stuck_since.is_some_and(|since| now.saturating_sub(since) > limit)
         {
-            // This is the newest proof round whose global cut is complete.
             let newest = source.round()?;
             if newest < self.round.number {
                 // The node's clock was set back, so this worker's round may lie hours in the
@@ -145,7 +134,6 @@ impl Worker {
         self.round.stuck_since = is_stuck.then(|| self.round.stuck_since.unwrap_or(now));
         match found {
             Ok(_) => {
-                // The nodes have the global proof, so the round is finished.
                 self.abandon();
                 Ok(Action::Rest)
             }
@@ -185,8 +173,6 @@ impl Worker {
         self.round = Round { number: self.round.number, ..Round::default() };
     }
 
-    /// Starts on round `number` if it is later than the current round. `moves` becomes the new
-    /// `Round::moves`.
     fn move_to(&mut self, number: u64, moves: u8) {
         if number > self.round.number {
             self.round = Round { number, is_open: true, moves, ..Round::default() };
@@ -262,16 +248,14 @@ impl Search<'_> {
             }
             self.wait(triangle, turns)?;
         }
-        // If the triangle contains the home and is larger, its `Join` may be another worker's job.
-        // `before_joining` then gives the turns to wait for that worker.
         let is_above =
             triangle.level() < home.level() && home.prefix(triangle.level()) == Some(triangle);
         let parts = self.parts(triangle, is_above)?;
         self.join(triangle, parts, if is_above { turns::before_joining(home, triangle) } else { 0 })
     }
 
-    /// Returns the proofs of a triangle's three parts, in order. `is_above` tells whether one of
-    /// the parts contains the worker's home. If so, that part is searched first.
+    /// Returns the proofs of a triangle's three parts. `is_above` tells whether one of them
+    /// contains the worker's home.
     fn parts(
         &mut self,
         triangle: ShardAddress,
@@ -313,8 +297,6 @@ impl Search<'_> {
         part.cloned().ok_or(WorkError::Silent(silent))
     }
 
-    /// Returns the `Step` proof of `triangle` if the nodes hold one that covers this round's cut.
-    /// Otherwise the worker waits for `turns` turns, and then proves or submits a `Step` itself.
     fn step(&mut self, triangle: ShardAddress, turns: u32) -> Result<TriangleProof, Stop> {
         let held = self.held(triangle)?;
         if let Some(held) = &held
@@ -332,8 +314,6 @@ impl Search<'_> {
         let is_useful = |made: &RoundProof| {
             !made.proof.claim.balanced || held.iter().all(|held| made.is_newer_than(held))
         };
-        // Submit our proof if it is balanced and recent enough for the cut. If it is not, plan the
-        // next `Step`, which starts from our proof, or else from the nodes' proof or from genesis.
         Err(Stop::Do(match made.filter(is_useful) {
             Some(made) if cut.is_covered_by(&made) => Action::Submit(Box::new(made)),
             made => Action::Prove(Box::new(cut.job(source, tiling, made.or(held).as_ref())?)),
@@ -341,8 +321,8 @@ impl Search<'_> {
     }
 
     /// Returns the `Join` of `triangle` if the nodes hold one that is at least as new as
-    /// `children`. Otherwise the worker waits for `turns` turns, and then proves or submits it. Of
-    /// two claims, the one with the higher `epochs`, the sum of its headers' epochs, is newer.
+    /// `children`, and otherwise waits or proves it. Of two claims, the one with the higher
+    /// `epochs`, the sum of its headers' epochs, is newer.
     fn join(
         &mut self,
         triangle: ShardAddress,
@@ -397,8 +377,6 @@ impl Search<'_> {
         }
     }
 
-    /// Fetches the proof that the nodes hold for `triangle` in this round or an earlier round.
-    /// Fails with `Overtaken` if they only have proofs of later rounds.
     fn held(&self, triangle: ShardAddress) -> Result<Option<RoundProof>, WorkError> {
         match self.source.proof(triangle, self.round.number)? {
             Some(held) if held.round > self.round.number => Err(WorkError::Overtaken),
@@ -406,8 +384,6 @@ impl Search<'_> {
         }
     }
 
-    /// Returns the headers of `triangle` in this round, which are fetched once and then cached. The
-    /// fetch also notes whether any shard has changed since `held`, the proof that the nodes hold.
     fn cut(
         &mut self,
         triangle: ShardAddress,

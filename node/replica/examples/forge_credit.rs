@@ -15,7 +15,7 @@ use smt_gossip::{PeerAddr, SwarmConfig, SwarmEvent, keypair_from_seed};
 use smt_replica::peers::{Authenticator, tag};
 use smt_types::Signer as _;
 use smt_types::credit::{Channel, Credit, CreditBundle, Parcel, Stretch};
-use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges};
 use smt_types::message::{Message, NodeId};
 use smt_types::{
     Address, Amount, Bounded, Canonical as _, Digest, Epoch, Genesis, PaymentId, Seq, ShardAddress,
@@ -46,8 +46,8 @@ async fn main() {
     let credit = Credit { payer, seq: Seq(0), payment, payee, amount, content: Default::default() };
     let parcel = Parcel::new(Channel::default(), vec![credit]).unwrap();
     let change =
-        LinkChange { peer: destination, sent: parcel.after(), received: Channel::default() };
-    let changes = LinkChanges(Bounded::truncated(vec![change]));
+        ChannelChange { peer: destination, sent: parcel.after(), received: Channel::default() };
+    let changes = ChannelChanges(Bounded::truncated(vec![change]));
     let mut header = network.genesis_headers_in(source)[0].clone();
     (header.epoch, header.links) = (Epoch(epoch.parse().unwrap()), changes.digest());
     header.dense.time_us = UNIX_EPOCH.elapsed().unwrap().as_micros().try_into().unwrap();

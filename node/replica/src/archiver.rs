@@ -1,15 +1,8 @@
 //! The background tasks that keep a node's archive complete.
 //!
-//! The archive is a directory that holds the shard's past epochs in immutable files called
-//! *segments*. It lets the node answer queries about epochs that its RocksDB store no longer has.
-//! To *seal* an epoch is to copy it from the store into a segment.
-//!
-//! | module | does |
-//! | --- | --- |
-//! | `seal` | writes the store's epochs to segments, merges small segments, and writes checkpoints of the accounts |
-//! | `index` | maintains the index in the store by which queries search the segments |
-//! | `ancestors` | opens the folders from before restarts of the network, and completes the newest |
-//! | `fill` | fetches the epochs that neither the store nor the archive has, from peers and from web servers |
+//! The archive's [segments](smt_archive::segment::Segment) let the node answer queries about epochs
+//! that its RocksDB store no longer has. To *seal* an epoch is to copy it from the store into a
+//! segment.
 //!
 //! The tasks keep no list of pending work. On every pass they compare the files with the store to
 //! find what is left to do, so they recover from a crash, or from an operator's changes to the

@@ -1,6 +1,6 @@
-//! Verifies the signatures on clients' *calls*, the RPC requests that submit payments or
-//! operations. Calls are verified in groups, because that is faster per signature. The valid calls
-//! of a group become one *job* for the core thread, in the order of their arrival.
+//! Verifies the signatures on clients' calls that submit payments or operations. Calls are verified
+//! in groups, because that is faster per signature. The valid calls of a group become one job for
+//! the core thread, in the order of their arrival.
 //!
 //! No call waits for a timer. A group consists of the calls that the RPC endpoint has read in one
 //! pass over its sockets, or while the previous group was being verified.
@@ -21,21 +21,16 @@ const INLINE_SIGNATURES_MAX: usize = 16;
 /// signature.
 const GROUP_MAX: usize = 1_024;
 
-/// The calls that wait to be verified.
 struct Queue<T> {
-    /// The waiting calls, each with its number of signatures.
     calls: VecDeque<(T, usize)>,
-    /// The total number of signatures in `calls`.
     signatures: usize,
     /// Whether an endpoint task or the thread is already draining the queue. Only one of them does
     /// so at a time, which preserves the order.
     is_draining: bool,
 }
 
-/// A function that verifies a group and turns its valid calls into a job for the core.
 type Verify<T, J> = Box<dyn Fn(Vec<T>) -> Option<J> + Send + Sync>;
 
-/// The state that the `Batcher`, the endpoint's task and the verifier thread share.
 struct Shared<T, J> {
     queue: Mutex<Queue<T>>,
     verify: Verify<T, J>,
@@ -64,9 +59,7 @@ impl<T, J> Shared<T, J> {
         queue.is_draining.then_some(group)
     }
 
-    /// Drains the queue on the verifier thread. `first` is a verified job that the endpoint's task
-    /// could not deliver, and is sent before the others.
-    ///
+    /// Drains the queue, after sending `first`, a job that the endpoint's task could not deliver.
     /// This blocks while the core's queue is full, so that calls pile up and further clients are
     /// refused. If the core thread has exited, the calls are dropped.
     fn drain_on_thread(&self, first: Option<J>) {
@@ -77,8 +70,6 @@ impl<T, J> Shared<T, J> {
         }
     }
 
-    /// Drains the queue on the endpoint's runtime. It hands over to the thread when there are many
-    /// signatures to verify, or when the core's queue is full.
     async fn drain_inline(self: Arc<Self>, thread: Sender<Option<J>>) {
         let is_few = || self.queue().signatures <= INLINE_SIGNATURES_MAX;
         let mut job = None;
@@ -108,10 +99,6 @@ pub(crate) struct Batcher<T, J> {
 }
 
 impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
-    /// Creates a batcher and starts its verifier thread, which exits when the batcher is dropped.
-    ///
-    /// # Errors
-    /// The thread cannot be started.
     pub(crate) fn start(
         name: String,
         core: SyncSender<J>,
@@ -140,7 +127,6 @@ impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
         }
     }
 
-    /// Returns the number of signatures waiting to be verified.
     pub(crate) fn queued(&self) -> usize {
         self.shared.queue().signatures
     }

@@ -1,8 +1,7 @@
 //! The core thread, which runs a replica's state machine and carries out its effects in a safe
 //! order.
 //!
-//! Other threads send it *jobs*, such as peers' messages and clients' payments. The thread handles
-//! them in groups (group commit):
+//! Other threads send it [`Job`]s. The thread handles them in groups (group commit):
 //!
 //! 1. It steps the state machine through the queued jobs. Log entries that become final go to the
 //!    programs thread at once, so that they run while this thread waits for the disk.
@@ -11,7 +10,7 @@
 //! 4. It passes the writes for the index, by which queries find payments, to another thread
 //!    ([`indexer`](crate::indexer)).
 //!
-//! While disk space is low, the replica is *paused*, and drops or defers every job that would
+//! While [disk space](crate::disk_space) is low, the replica drops or defers every job that would
 //! write.
 
 use crate::disk_space::{DiskSpace, free_bytes};
@@ -54,14 +53,12 @@ use tracing::{debug, error, info, warn};
 /// first job waits.
 const BURST_MAX: usize = 256;
 
-/// The maximum time that the thread waits for a job before it runs its loop anyway.
 const IDLE_WAIT_MAX: Duration = Duration::from_millis(500);
 
 /// The offset from the peers' clocks that triggers a warning, in microseconds. It is half a default
 /// epoch, and far below the 5 s at which the replica stops signing.
 const CLOCK_WARNED_US: u64 = 500_000;
 
-/// Everything that the core thread owns.
 pub(crate) struct Core {
     pub(crate) replica: Replica<ShardLedger>,
     /// The store, together with the current group's uncommitted writes.
@@ -70,10 +67,8 @@ pub(crate) struct Core {
     pub(crate) programs: Programs,
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
-    /// Maps seats to libp2p peers.
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) roster: Roster,
-    /// Notifies other tasks of connection events. The core reports seats that have got new keys.
     pub(crate) contacts: broadcast::Sender<Contact>,
     /// The seat, or follower role, with which the replica started. The swarm and the endpoint were
     /// set up for it, so a change of role requires a restart.
@@ -85,13 +80,9 @@ pub(crate) struct Core {
     pub(crate) clock: Clock,
     pub(crate) status: Arc<Mutex<Status>>,
     pub(crate) gauges: Arc<Gauges>,
-    /// Shared objects after the last entry that has been run, for readers on other threads.
     pub(crate) objects: watch::Sender<LiveObjects>,
-    /// Clients that wait for the answer to submitted payments.
     pub(crate) replies: Replies,
-    /// Clients that wait for an operation.
     pub(crate) waiting: Waiting,
-    /// Reports the mempool's free capacity to the threads that accept payments.
     pub(crate) room: Room,
     pub(crate) disk_space: DiskSpace,
     /// Hand-overs that arrived during a pause and still have to be stored. They must not be
@@ -101,20 +92,13 @@ pub(crate) struct Core {
     /// Results from the programs thread that arrived during a pause. They must be kept, because the
     /// core waits for them and they are not sent twice.
     pub(crate) deferred_results: Vec<Job>,
-    /// Why another thread of the replica has failed.
     pub(crate) failure: Option<String>,
-    /// Signals the end of the thread by being dropped.
     pub(crate) _alive: watch::Sender<()>,
-    /// Other threads' read-only queries, which run after the next commit.
     pub(crate) questions: Vec<Question>,
-    /// Peers' state sync requests, which are answered after the next commit.
     pub(crate) sync_requests: Vec<(sync::Ask, oneshot::Sender<sync::Answer>)>,
-    /// Serves the state of a cut to peers that are syncing.
     pub(crate) state_server: StateServer,
-    /// The replica's configuration, needed again when its state is replaced.
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
-    /// A state fetched from peers, to which the replica switches after the next commit.
     pub(crate) adoption: Option<Box<Adoption>>,
     /// The memory limits for earlier cuts, which a fetched ledger has to get too.
     pub(crate) past_bytes_max: PastBytes,
@@ -128,8 +112,6 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    /// Runs the core thread until it is told to stop or the store fails, and then records the
-    /// reason in the replica's status.
     pub(crate) fn run(mut self) {
         let _guard = PanicGuard(self.status.clone());
         let outcome = self.serve();
@@ -147,9 +129,7 @@ impl Core {
         self.with_status(|status| status.stopped = Some(reason.clone()));
     }
 
-    /// Runs the main loop. Each iteration waits for a job or a timer, processes a group of jobs,
-    /// commits and sends the results, and then answers queries. Returns `Ok` after a request to
-    /// stop, once all writes are synced.
+    /// Runs the main loop. Returns `Ok` after a request to stop, once all writes are synced.
     fn serve(&mut self) -> Result<(), StoreError> {
         let mut slow_steps = SlowSteps::default();
         loop {
@@ -208,12 +188,10 @@ impl Core {
         }
     }
 
-    /// Returns when the replica's next timer is due. A paused replica has no timers.
     fn deadline(&self) -> Option<u64> {
         self.replica.deadline().filter(|_| !self.disk_space.is_short())
     }
 
-    /// Pauses the replica when disk space runs low, and resumes it when there is enough again.
     fn check_disk_space(&mut self, effects: &mut Effects) {
         let dir = self.disk.store().dir();
         if !self.disk_space.check(self.clock.now(), || free_bytes(dir)) {
@@ -228,8 +206,6 @@ impl Core {
                 for job in std::mem::take(&mut self.deferred).into_values().chain(results) {
                     self.process_job(job, effects);
                 }
-                // The replica was effectively offline, so treat every other member as newly
-                // connected. The state machine then asks each for its time and for our own records.
                 let committee = self.replica.committee().clone();
                 for replica in committee.indices().filter(|replica| *replica != node.replica) {
                     self.apply_input(Input::Met(NodeId { replica, ..node }), effects);
@@ -257,7 +233,7 @@ impl Core {
                 self.deferred_results.push(job);
                 None
             }
-            // No sender waits for an answer to these jobs. `process_job` explains each kind.
+            // No sender waits for an answer to these jobs.
             Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
             // Dropping the reply channels tells the clients that this replica is unavailable.
             Job::Operate(_) | Job::Confirm(_) => None,
@@ -282,9 +258,8 @@ impl Core {
         }
     }
 
-    /// Processes one job, and adds its effects to the group's `effects`. Queries, state sync
-    /// requests and a fetched state are only set aside, to be handled after the commit. Returns
-    /// `false` if the replica has to stop.
+    /// Queries, state sync requests and a fetched state are only set aside, to be handled after the
+    /// commit. Returns `false` if the replica has to stop.
     fn process_job(&mut self, job: Job, effects: &mut Effects) -> bool {
         let job =
             if self.disk_space.is_short() { self.filter_while_paused(job) } else { Some(job) };
@@ -297,8 +272,6 @@ impl Core {
                 self.replica
                     .ledger()
                     .prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
-                // The state machine answers each payment under its token, by which `replies` finds
-                // the waiting client. `waiting` does the same in the next two arms.
                 for call in calls {
                     for (token, payment) in self.replies.open(call) {
                         self.apply_input(Input::Submit(token, payment), effects);
@@ -311,20 +284,13 @@ impl Core {
                     self.apply_input(Input::Operate(token, operation), effects);
                 }
             }
-            // A client wants a read that is not stale. It is answered once this replica has run
-            // every operation whose result any client has received so far.
             Job::Confirm(reply) => {
                 let token = self.waiting.open(reply);
                 self.apply_input(Input::Confirm(token), effects)
             }
-            // The operator now approves these changes of seats, rules or budgets, and no others.
             Job::Approve(changes) => self.apply_input(Input::Approve(changes), effects),
-            // A client waits for this position of the log, so request the entries up to it from
-            // peers.
             Job::Await(position) => self.apply_input(Input::Await(position), effects),
-            // The programs thread has finished running final log entries.
             Job::Ran(results) => self.apply_input(Input::Ran(results), effects),
-            // The ingress task has found that this gateway signed an invalid payment.
             Job::Evidence(evidence, replica) => {
                 let mut step = Effects::default();
                 self.replica.report_evidence(*evidence, replica, &self.disk, &mut step);
@@ -333,25 +299,19 @@ impl Core {
             Job::Ask(question) => {
                 self.questions.push(question);
             }
-            // A connection to `node` has been established. If it is in our shard, the state machine
-            // asks it for its time and for our own records.
             Job::Met(node) => self.apply_input(Input::Met(node), effects),
             Job::Sync(ask, reply) => {
                 self.sync_requests.push((ask, reply));
             }
-            // State sync has begun or ended. While the replica expects a fetched state, it signs
-            // nothing and requests no cuts.
             Job::Expect(is_expected) => {
                 self.replica.expect_state(is_expected);
             }
             Job::Adopt(adoption) => {
                 self.adoption = Some(adoption);
             }
-            // Another running node has this replica's key, so stop voting until the next restart.
             Job::StepBack(reason) => {
                 self.replica.step_back(reason, effects);
             }
-            // Another thread of the replica has failed.
             Job::Fail(reason) => {
                 error!(node = %self.replica.me(), %reason, "this replica stops");
                 self.failure = Some(reason);
@@ -374,11 +334,8 @@ impl Core {
         let is_newer = ledger.epoch() > self.replica.decided();
         if is_newer {
             self.indexer.flush()?;
-            // The first writes make the new ledger the store's current one. The others add the
-            // cut's header and decision, the outboxes and the hand-overs.
             self.disk.push(ledger.replacing());
             self.disk.push(writes);
-            // `failure` reports any read from the store that has failed since the last check.
             if let Some(failure) = self.disk.failure() {
                 return Err(failure);
             }
@@ -412,14 +369,11 @@ impl Core {
             });
         }
         self.replica.expect_state(false);
-        // The replica now waits for no state. Tell the fetching task, unless it is gone, whether
-        // its state was used.
         done.send(is_newer).ok();
         Ok(())
     }
 
-    /// Steps the state machine with one input, and adds the effects to those of the group. While
-    /// the ledger is only a placeholder (see `lacks_state`), all messages except hand-overs,
+    /// While the ledger is only a placeholder (see `lacks_state`), all messages except hand-overs,
     /// headers and clock readings are dropped.
     fn apply_input(&mut self, input: Input, effects: &mut Effects) {
         if let Input::Message(_, message) = &input
@@ -443,14 +397,10 @@ impl Core {
         if let (Some((from, kind)), Some(reason)) = (received, step.ignored) {
             debug!(node = %self.replica.me(), %from, kind, %reason, "message ignored");
         }
-        // If a cut that a syncing peer has asked for is now decided, keep its state for download.
-        // Release a kept state that is no longer needed.
         self.state_server.update_hold(&mut self.replica, now);
         self.add_step(step, effects);
     }
 
-    /// Adds one step's effects to those of its group, and passes any log entries that have become
-    /// final to the programs thread.
     fn add_step(&mut self, mut step: Effects, effects: &mut Effects) {
         if let Some(job) = step.run {
             self.programs.run(job, self.replica.behind());
@@ -463,8 +413,7 @@ impl Core {
         effects.out.append(&mut step.out);
     }
 
-    /// Commits the group's writes, and then delivers its messages, replies and events. Finally
-    /// updates the status and the metrics that other threads read. If a read from the store has
+    /// Commits the group's writes, and then delivers its effects. If a read from the store has
     /// failed during the group, returns that error and commits nothing.
     fn commit_and_send(
         &mut self,
@@ -493,8 +442,8 @@ impl Core {
         for effect in effects.out {
             match effect {
                 Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) => {}
-                // Answer a submitted payment. If the mempool has taken it, start measuring its time
-                // from arrival to `final`.
+                // If the mempool has taken the payment, start measuring its time from arrival to
+                // `final`.
                 Effect::Reply(token, id, answer) => {
                     let is_queued = answer == Ok(smt_consensus::Stage::Received);
                     if let Some(arrived) = self.replies.answer(token, answer).filter(|_| is_queued)
@@ -502,7 +451,6 @@ impl Core {
                         self.events.recent.payments().start(&id, arrived);
                     }
                 }
-                // Answer an operation, or a request for a read that is not stale.
                 Effect::Done(token, answer) => self.waiting.answer(token, answer),
                 Effect::Event(event) => self.handle_event(&event),
             }
@@ -511,7 +459,6 @@ impl Core {
         self.indexer.write(effects.writes.as_slice().into())?;
         stopwatch.end(Phase::Index);
         self.events.flush();
-        // Tell the peer book about a new key that a cut has announced for a seat, if any.
         self.peer_book.announce(match self.replica.announced() {
             Some(Reconfiguration::Seat(change)) => Some(change.new.ed25519),
             _ => None,
@@ -527,14 +474,11 @@ impl Core {
             }
         });
         self.room.set(self.replica.room());
-        // Record this thread's heartbeat, and the memory and cuts that are kept for syncing peers.
         self.gauges.beat(self.clock.now(), &self.replica);
         self.gauges.set_serving(self.state_server.held_bytes(), self.state_server.needed_from());
         Ok(())
     }
 
-    /// Publishes the round-trip time and the clock's offset from the peers, and logs a warning when
-    /// the offset becomes too large.
     fn update_clock_status(&self) {
         let now = self.replica.clock();
         let mut before = now;
@@ -562,7 +506,6 @@ impl Core {
         }
     }
 
-    /// Sends the messages among `effects`. All messages for one replica are queued together.
     fn send_messages(&self, effects: &[Effect]) {
         let me = self.replica.me();
         let mut outgoing: BTreeMap<NodeId, Vec<Bytes>> = BTreeMap::new();
@@ -618,15 +561,11 @@ impl Core {
         }
     }
 
-    /// Logs an event of the state machine, updates the status and the metrics accordingly, and
-    /// publishes the event to waiting clients and subscribers. Called only after the commit.
     fn handle_event(&self, event: &Event) {
         let node = self.replica.me();
         match event {
             Event::Decided(epoch) => {
                 debug!(%node, epoch = epoch.0, "cut decided");
-                // Record the time of the cut, and count a changed root of the accounts as activity
-                // for subscribers.
                 self.gauges.executed();
                 self.events.executed(self.replica.ledger().parts().accounts);
                 self.with_status(|status| status.epoch = epoch.0);
@@ -679,8 +618,6 @@ impl Core {
                 );
             }
             Event::HandOver(hand_over) => self.handed_over(hand_over),
-            // Payments of one batch have reached a stage. Count them for the metrics, and stop
-            // their timers if they are final.
             Event::Stages { stage, payments, batch, .. } => {
                 self.gauges.reached(core_stage(*stage), payments.len());
                 if *stage == smt_consensus::Stage::Final {
@@ -692,8 +629,6 @@ impl Core {
                     );
                 }
             }
-            // This replica has stopped retrying a client's payment. Count it as rejected, void or
-            // expired, depending on the reason, and drop its timer.
             Event::GaveUp { id, reject, .. } => {
                 self.gauges.reached(end_stage(reject), 1);
                 self.events.recent.payments().cancel(id);
@@ -704,10 +639,10 @@ impl Core {
         self.events.publish(event);
     }
 
-    /// Handles a hand-over that the state machine has stored. This adds it to the roster and
-    /// disconnects the peers that authenticated with a replaced key. If this replica has lost its
-    /// seat, or its next key has been given the seat, the status is marked so that the replica gets
-    /// restarted in its new role.
+    /// Adds a hand-over that the state machine has stored to the roster, and disconnects the peers
+    /// that authenticated with a replaced key. If this replica has lost its seat, or its next key
+    /// has been given the seat, the status is marked so that the replica gets restarted in its new
+    /// role.
     fn handed_over(&self, hand_over: &HandOver) {
         let (me, shard, epoch) = (self.config.node, hand_over.header.shard, hand_over.header.epoch);
         if let Err(refused) = self.roster.take(hand_over, &RealChecker) {
@@ -724,7 +659,6 @@ impl Core {
                 self.peer_book.unbind(&peer);
                 self.swarm.hang_up(peer);
             }
-            // There may be no subscribers.
             drop(self.contacts.send(Contact::Replaced(seat)));
         }
         let is_seated = |key: PublicKey| known.newest().seats(me.replica, &key);

@@ -1,9 +1,7 @@
 //! Tells the core thread when to pause the replica because disk space is running low.
 //!
 //! A failed write stops a replica, because the replica cannot know what has reached the disk. To
-//! avoid that, the replica pauses when the free space falls below a *reserve*. A paused replica
-//! answers queries but accepts nothing that needs a write, so to its peers it looks offline. It
-//! resumes by itself when there is enough space again.
+//! avoid that, the replica pauses when the free space falls below a reserve.
 
 use std::path::Path;
 
@@ -18,12 +16,9 @@ const CHECK_INTERVAL_US: u64 = 100_000;
 /// the two states.
 const MARGIN_BYTES: u64 = 64 << 20;
 
-/// Tracks whether the free disk space is below the reserve.
 #[derive(Debug)]
 pub(crate) struct DiskSpace {
-    /// The disk space to keep free, in bytes.
     reserve: u64,
-    /// When the next check is due, in microseconds.
     due: u64,
     /// The free bytes at the last check if the replica is paused, and `None` otherwise.
     short: Option<u64>,
@@ -49,13 +44,10 @@ impl DiskSpace {
         has_changed
     }
 
-    /// Returns whether space was too low at the last check, so that the replica is paused.
     pub(crate) fn is_short(&self) -> bool {
         self.short.is_some()
     }
 
-    /// Returns the explanation of the pause for the log and the node's status, or `None` if the
-    /// replica is not paused.
     pub(crate) fn reason(&self) -> Option<String> {
         let mib = |bytes: u64| bytes >> 20;
         let reserve = mib(self.reserve);

@@ -1,8 +1,8 @@
 //! Passes the events of a replica's state machine on to clients.
 //!
-//! Most events report that payments have reached a *stage*, such as certified, final or credited.
-//! These go to the RPC calls that wait for particular payments ([`watches`](crate::watches)), and
-//! to clients that have subscribed to the stage. Certified headers go to their own subscribers.
+//! Most events report that payments have reached a [`Stage`]. These go to the RPC calls that wait
+//! for particular payments ([`watches`](crate::watches)), and to clients that have subscribed to
+//! the stage.
 //!
 //! Events are published on the core thread, so publishing must be cheap. While no client waits or
 //! subscribes, an event costs three atomic operations. An event for many payments is encoded once
@@ -46,18 +46,16 @@ impl Activity {
     }
 }
 
-/// The payments that this replica, as their gateway, has recently stopped trying to finalise. They
-/// are remembered so that a client can still query the reason.
+/// The payments that this gateway has recently abandoned, so that a client can still query the
+/// reason.
 #[derive(Debug, Default)]
 struct GivenUp {
-    /// For each id: when the payment was abandoned, the payment itself, and the reason.
     payments: HashMap<PaymentId, (Instant, SignedPayment, Reject)>,
     /// The ids in the order in which they were abandoned. An id may occur more than once.
     order: VecDeque<(Instant, PaymentId)>,
 }
 
 impl GivenUp {
-    /// Records an abandoned payment, and evicts the oldest records if they are too many or too old.
     fn record(&mut self, id: PaymentId, payment: SignedPayment, reject: Reject) {
         let now = Instant::now();
         self.payments.insert(id, (now, payment, reject));
@@ -75,15 +73,14 @@ impl GivenUp {
     }
 }
 
-/// A client's subscription: the stages that it follows, and its queue of outgoing notifications.
 #[derive(Debug)]
 struct Subscriber {
     stages: Vec<Stage>,
     sink: EventSink,
 }
 
-/// Distributes a replica's events. Each subscriber has a bounded queue, its *sink*, so a slow
-/// client never blocks the core thread.
+/// Distributes a replica's events. Each subscriber has a bounded queue, so a slow client never
+/// blocks the core thread.
 #[derive(Debug)]
 pub struct Events {
     /// The RPC calls that wait for particular payments to reach a stage.
@@ -99,7 +96,6 @@ pub struct Events {
     late_records: watch::Sender<()>,
     /// Whether any payment or balance has changed since the last flush.
     has_moved: AtomicBool,
-    /// The root of the accounts at the newest cut.
     accounts: Mutex<Digest>,
 }
 
@@ -120,7 +116,6 @@ impl Default for Events {
     }
 }
 
-/// Returns the bit for `stage` in `subscribed`, or 0 if clients cannot subscribe to that stage.
 fn bit(stage: Stage) -> usize {
     STAGES_FOLLOWED.iter().position(|other| *other == stage).map_or(0, |index| 1 << index)
 }
@@ -154,7 +149,6 @@ impl Events {
                 if self.is_wanted(core_stage(*stage)) =>
             {
                 let (stage, epoch) = (core_stage(*stage), epoch_of(*stage, *epoch));
-                // For a final payment, waiting calls also learn its batch and its index there.
                 let at = |index| Reached {
                     stage,
                     epoch,
@@ -168,9 +162,8 @@ impl Events {
             Event::GaveUp { id, payment, reject } => {
                 lock(&self.given_up).record(*id, payment.as_ref().clone(), reject.clone());
                 self.watches.gave_up(*id, reject);
-                // The reason determines the last stage: rejected, expired or void. If the payment
-                // was abandoned because its slot is void, do not notify subscribers here. They are
-                // told when the cut that voids the slot is published.
+                // If the payment was abandoned because its slot is void, do not notify subscribers
+                // here. They are told when the cut that voids the slot is published.
                 let stage = end_stage(reject);
                 if stage != Stage::Void {
                     self.notify(stage, None, &[*id]);
@@ -178,7 +171,6 @@ impl Events {
             }
             Event::LateRecord => self.late_records.send_replace(()),
             Event::Header(header) => {
-                // There may be no subscribers.
                 drop(self.headers.send(Arc::new(header.as_ref().clone())));
                 self.activity.send_if_modified(|activity| activity.count(false, true));
             }
@@ -200,7 +192,7 @@ impl Events {
     }
 
     /// Subscribes to notifications that an applied record has arrived late, after its batch was
-    /// included in a cut. Such a record may still be the one that a receipt lacks for its quorum.
+    /// included in a cut.
     pub fn late_records(&self) -> watch::Receiver<()> {
         self.late_records.subscribe()
     }
@@ -210,12 +202,10 @@ impl Events {
         self.headers.subscribe()
     }
 
-    /// Returns whether any waiting call or subscriber could be interested in `stage`.
     fn is_wanted(&self, stage: Stage) -> bool {
         !self.watches.is_empty() || self.subscribed.load(Ordering::Acquire) & bit(stage) != 0
     }
 
-    /// Publishes that payments from other shards have reached `stage`.
     fn arrived(&self, stage: Stage, epoch: Option<Epoch>, credits: &[IncomingPayment]) {
         if self.is_wanted(stage) {
             let ids: Vec<PaymentId> = credits.iter().map(|(id, ..)| *id).collect();
@@ -240,8 +230,6 @@ impl Events {
         (at.elapsed() <= GIVEN_UP_KEPT).then(|| (payment.clone(), reject.clone()))
     }
 
-    /// Tells the subscribers of `stage` that the payments `ids` have reached it, in notifications
-    /// of up to `IDS_MAX` ids. Removes each subscriber whose sink is closed or full.
     fn notify(&self, stage: Stage, epoch: Option<Epoch>, ids: &[PaymentId]) {
         if self.subscribed.load(Ordering::Acquire) & bit(stage) != 0 {
             let mut subscribers = lock(&self.subscribers);
@@ -261,7 +249,6 @@ impl Events {
     }
 }
 
-/// Returns the epoch to report with a stage. Stages before `final` have none.
 fn epoch_of(stage: smt_consensus::Stage, epoch: Epoch) -> Option<Epoch> {
     (stage >= smt_consensus::Stage::Final).then_some(epoch)
 }

@@ -2,9 +2,9 @@
 //! is too far behind to catch up cut by cut.
 //!
 //! A crash must not leave the store with a mix of the old and the new state. So the store has room
-//! for two copies of the ledger, called *sides*. The replica runs on one side, while the fetched
-//! state is written to the other, the *spare side*. The core thread then *adopts* the new state by
-//! switching sides atomically.
+//! for two copies of the ledger, called sides. The replica runs on one side, while the fetched
+//! state is written to the spare side. The core thread then adopts the new state by switching sides
+//! atomically.
 //!
 //! | step | extra memory | after a crash |
 //! | --- | --- | --- |
@@ -32,19 +32,14 @@ use tokio::sync::oneshot;
 use tokio::task::block_in_place;
 use tracing::{info, warn};
 
-/// Name of the file in the state directory for a partly fetched state.
 pub(crate) const FILE: &str = "snapshot.part";
 
-/// Interval between checks whether the replica is too far behind.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The interval between attempts while the node has no state at all (see `Fetch::lacks_state`).
 const CHECK_INTERVAL_WITHOUT_STATE: Duration = Duration::from_millis(200);
 
-/// The longest interval between attempts when fetched states keep failing to fit on the disk.
 const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(600);
 
-/// Why a fetch has ended without a state.
 #[derive(Debug, thiserror::Error)]
 enum FetchError {
     #[error(transparent)]
@@ -61,23 +56,17 @@ enum FetchError {
     Stopped,
 }
 
-/// The task that fetches a state whenever the replica needs one.
 pub(crate) struct Fetch {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
     pub(crate) network: Arc<Network>,
-    /// Whether the node started without any state. This happens if the network continues a stopped
-    /// network, and the node lacks the file with its shard's initial state. The node then has to
-    /// fetch a state even if its peers are not far ahead.
     pub(crate) lacks_state: bool,
     /// Whether the node has a seat or is waiting for one.
     pub(crate) is_for_seat: bool,
 }
 
 impl Fetch {
-    /// Checks periodically whether the replica needs a later state, and fetches one if so. Runs
-    /// until the replica stops.
     pub(crate) async fn run(self) {
         let node = self.handle.node();
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
@@ -118,9 +107,8 @@ impl Fetch {
         }
     }
 
-    /// Fetches and adopts a state if the replica needs one. `search` asks the peers how far ahead
-    /// they are, and downloads the state into `FILE`. Returns the epoch and the time (in
-    /// microseconds) of the adopted cut, or `None` if no state was adopted.
+    /// Fetches and adopts a state if the replica needs one. Returns the epoch and the time (in
+    /// microseconds) of the adopted cut.
     async fn fetch(&self, search: &Search, need: Need) -> Result<Option<(Epoch, u64)>, FetchError> {
         if need == Need::No {
             return Ok(None);
@@ -135,9 +123,9 @@ impl Fetch {
                     "too far behind to catch up cut by cut: fetching the state"
                 );
                 self.set_sync_status("fetching the shard's state".to_owned(), 0);
-                // Tell the core to expect a new state. Use a blocking send, so that this job
-                // reaches the core before the state does. An error means that the core thread has
-                // exited. We can ignore the error here, because sending the next job fails too.
+                // Use a blocking send, so that this job reaches the core before the state does. An
+                // error means that the core thread has exited. We can ignore the error here,
+                // because sending the next job fails too.
                 drop(block_in_place(|| self.handle.jobs.send(Job::Expect(true))));
             }
             Step::Progress(progress) => {
@@ -182,9 +170,8 @@ impl Fetch {
         Ok(cut)
     }
 
-    /// Replaces the replica's state with the state in `FILE`. `own` is the replica's epoch before
-    /// the fetch. Returns the epoch and time of the new state's cut, or `None` if the replica had
-    /// already reached that cut.
+    /// Replaces the replica's state with that in `FILE`. Returns the epoch and time of the new
+    /// state's cut, or `None` if the replica had already reached that cut.
     ///
     /// This future must not be cancelled when the replica pauses. The caller clears the spare side
     /// next, which is safe only once the core has answered whether it has switched to that side.
@@ -200,9 +187,8 @@ impl Fetch {
             store_beside(handle.store(), state, &|| is_wanted() && handle.status().paused.is_none())
         })
         .await?;
-        let header = &state.head.opening.certified.header;
+        let header = &state.manifest.opening.certified.header;
         let (done, taken) = oneshot::channel();
-        // These are the cut's header and decision, the outboxes and the hand-overs.
         let writes = state.writes(node.replica, own);
         self.push(Job::Adopt(Box::new(Adoption { ledger: state.ledger, writes, done }))).await?;
         let is_taken = taken.await.map_err(|_| FetchError::Stopped)?;
@@ -228,14 +214,12 @@ impl Fetch {
         }
     }
 
-    /// Resolves when the replica pauses for lack of disk space.
     async fn until_paused(&self) {
         while self.handle.status().paused.is_none() {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
 
-    /// Publishes the progress of the fetch in the node's status.
     fn set_sync_status(&self, text: String, percent: u8) {
         self.handle.with_status(|status| {
             (status.syncing, status.fetched_percent) = (Some(text), Some(percent))
@@ -262,8 +246,6 @@ async fn on_thread<T: Send + 'static>(
     result.await.map_err(|_| FetchError::Stopped)?
 }
 
-/// Deletes everything on the store's spare side, in several commits. Fails with `Paused` if
-/// `should_continue` returns `false` before the deletion is complete.
 fn clear_spare_side(
     store: &Arc<Store>,
     shard: ShardAddress,
@@ -280,33 +262,24 @@ fn clear_spare_side(
     }
 }
 
-/// Clears the store's spare side, and writes the accounts and objects of `state` to it. The core
-/// writes the small remainder when it switches sides. Fails with `Paused` if `should_continue`
-/// returns `false` before everything is written.
 fn store_beside(
     store: &Arc<Store>,
     mut state: ShardState,
     should_continue: &dyn Fn() -> bool,
 ) -> Result<ShardState, FetchError> {
     clear_spare_side(store, state.ledger.shard(), should_continue)?;
-    // Direct all of the new ledger's writes to the spare side.
     state.ledger.move_beside(&Disk::new(store.clone()))?;
     let is_stored = state.store_bulk(store, should_continue).map_err(Box::new)?;
     if is_stored { Ok(state) } else { Err(FetchError::Paused) }
 }
 
-/// Whether the replica needs a later state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Need {
-    /// The replica is catching up well enough from a state that it has fetched.
     No,
-    /// The replica needs a state only if its peers turn out to be far ahead.
     IfFar,
-    /// The replica is behind and makes no progress.
     Yes,
 }
 
-/// Tracks the replica's progress between checks, to decide whether it needs a state.
 #[derive(Debug, Default)]
 struct LagTracker {
     /// The replica's newest epoch at the last check, and whether it was behind then.
@@ -318,7 +291,7 @@ struct LagTracker {
 impl LagTracker {
     /// Starts tracking a replica that has just adopted the state of the cut with this epoch and
     /// time. `pulse` is a reading of the core thread's progress, whose `beat_us` serves as the
-    /// current time. The replica's *lag* is the age of its newest cut.
+    /// current time. The replica's lag is the age of its newest cut.
     ///
     /// The shard moves on during a fetch, so a slow fetch leaves the replica far behind. Fetching
     /// again would leave it just as far behind. So while it makes progress, the replica may lag by
@@ -328,10 +301,7 @@ impl LagTracker {
         LagTracker { last: Some((epoch.0, false)), lag_us_max: Some(lag_us.saturating_mul(2)) }
     }
 
-    /// Decides whether the replica needs a later state, given its newest `epoch`. It does if it was
-    /// behind its shard at this check and the previous one, and has not advanced in between. It
-    /// does not if it has advanced and its lag is within `lag_us_max`. Otherwise the answer depends
-    /// on how far ahead the peers are.
+    /// Decides whether the replica needs a later state, given its newest `epoch`.
     fn assess(&mut self, epoch: u64, pulse: &Pulse) -> Need {
         let is_behind = pulse.behind > 0;
         let is_within =

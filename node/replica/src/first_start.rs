@@ -26,7 +26,6 @@ pub fn permit(dir: &Path) -> io::Result<()> {
         &dir.join(FILE),
         b"The next start in this directory is a first start, and deletes this file.\n",
     )?;
-    // If we run as root, give the file to the directory's owner, the user that runs the node.
     durable::give_to_owner(&dir.join(FILE))
 }
 

@@ -1,10 +1,5 @@
 //! Caches the summaries of triangles from recent rounds, whether they were computed here or fetched
-//! from other replicas. The node uses them to answer queries about the global cut, such as those of
-//! provers.
-//!
-//! A *triangle* has three *parts*, which are shards or smaller triangles. In each *round*, about
-//! once a second, the parts' summaries are *folded* into the triangle's summary. The summary of the
-//! top triangle is the global cut.
+//! from other replicas.
 
 use smt_hierarchy::{Summary, Verified};
 use smt_types::message::NodeId;
@@ -13,7 +8,6 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-/// Number of rounds that are kept.
 const ROUNDS_MAX: u64 = 64;
 
 /// The maximum number of entries in `Folded::ahead`. If one shard's clock is ahead, that covers
@@ -21,7 +15,6 @@ const ROUNDS_MAX: u64 = 64;
 /// rounds.
 const AHEAD_MAX: usize = 16_384;
 
-/// A verified message of the protocol for the global cut, and its sender.
 pub(crate) type Received = (NodeId, Verified);
 
 /// The summary of a triangle, and the summaries of its three parts.
@@ -30,14 +23,11 @@ pub type Fold = (Summary, Vec<Summary>);
 /// The summaries of recent rounds, shared between threads.
 #[derive(Debug)]
 pub struct Folded {
-    /// The length of a round, in microseconds.
     round_us: u64,
-    /// The folds, keyed by round and triangle.
     folds: Mutex<BTreeMap<(u64, ShardAddress), Fold>>,
     /// The epochs of parts whose clock was ahead, so that their timestamp lies after the end of the
     /// round in which they were folded. The key is the round and the part.
     ahead: Mutex<BTreeMap<(u64, ShardAddress), Epoch>>,
-    /// The number of headers and summaries received by gossip, indexed by their triangle's level.
     received: [AtomicU64; ShardAddress::MAX_LEVEL as usize + 1],
 }
 
@@ -79,7 +69,6 @@ impl Folded {
         round.saturating_mul(self.round_us)
     }
 
-    /// Returns the number of the latest round whose `end_us` is at or before `now_us`.
     pub(super) fn round_at(&self, now_us: u64) -> u64 {
         now_us.checked_div(self.round_us).unwrap_or(0)
     }
@@ -106,8 +95,6 @@ impl Folded {
         *folds = folds.split_off(&(oldest, ShardAddress::ROOT));
     }
 
-    /// Counts a header or summary that has arrived by gossip for a triangle at `level`, for the
-    /// metrics.
     pub(super) fn count(&self, level: u8) {
         if let Some(count) = self.received.get(usize::from(level)) {
             count.fetch_add(1, Ordering::Relaxed);

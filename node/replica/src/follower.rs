@@ -29,7 +29,6 @@ pub(crate) const WAITING_MAX: usize = 256;
 /// and would only delay others.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Maximum number of concurrent queries to all replicas together.
 const IN_FLIGHT_MAX: usize = 8;
 
 /// Maximum number of concurrent queries to one replica. A replica accepts six concurrent requests
@@ -37,26 +36,19 @@ const IN_FLIGHT_MAX: usize = 8;
 /// one for the stream of cuts, and one for archive downloads.
 const IN_FLIGHT_PER_REPLICA_MAX: usize = 2;
 
-/// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a replica is avoided after a request to it has timed out.
 const AVOID_AFTER_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long a query is retried while the limit on concurrent requests to its replica is reached.
 const BUSY_TIMEOUT: Duration = Duration::from_millis(50);
 
-/// Sends a follower's queries.
 pub(crate) struct Follower {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
-    /// Receives the core's queries, each with the replica that the core wants to ask.
     pub(crate) asks: mpsc::Receiver<(NodeId, message::Ask)>,
 }
 
 impl Follower {
-    /// Queues the core's queries and sends them within the concurrency limits, until the core
-    /// exits.
     pub(crate) async fn run(mut self) {
         let mut queries = Queries::default();
         let (mut answers, mut silent) = (JoinSet::new(), BTreeMap::new());
@@ -67,7 +59,6 @@ impl Follower {
             }
             let (to, ask) = tokio::select! {
                 next = self.asks.recv() => match next {
-                    // `Ask::Follow` wraps a query of the protocol in a request.
                     Some((to, ask)) => (to, Ask::Follow(ask)),
                     None => return,
                 },
@@ -105,19 +96,15 @@ impl Follower {
     }
 }
 
-/// The waiting and running queries, keyed by their encoding so that duplicates are sent only once.
-/// The core issues many at once, but only two go to a replica at a time.
 #[derive(Default)]
 struct Queries {
-    /// The queued queries, each with the time at which the core last issued it and its recipient.
     waiting: BTreeMap<Vec<u8>, (Instant, NodeId, Ask)>,
-    /// The recipient of each query that is in flight.
     running: BTreeMap<Vec<u8>, NodeId>,
 }
 
 impl Queries {
-    /// Queues a query for `node`. If the same query is already waiting, it is redirected to `node`,
-    /// so that an unresponsive replica cannot hold it up.
+    /// If the same query is already waiting, it is redirected to `node`, so that an unresponsive
+    /// replica cannot hold it up.
     fn add(&mut self, now: Instant, node: NodeId, ask: Ask) {
         // Use the query itself as the key, because all replicas give the same answer and one is
         // enough. The exception is a query for the time. Each replica has its own clock, so that
@@ -138,9 +125,6 @@ impl Queries {
         self.waiting.insert(key, (now, node, ask));
     }
 
-    /// Takes a waiting query whose replica is below its limit of concurrent requests, and marks the
-    /// query as running. Returns its key, its recipient and the query itself. Queries that have
-    /// waited too long are discarded.
     fn start_next(&mut self, now: Instant) -> Option<(Vec<u8>, NodeId, Ask)> {
         if self.running.len() >= IN_FLIGHT_MAX {
             return None;
@@ -157,7 +141,6 @@ impl Queries {
     }
 }
 
-/// How a request has ended.
 enum Outcome {
     /// The request was answered, or failed for a reason other than a timeout.
     Done,
@@ -165,8 +148,6 @@ enum Outcome {
     CoreEnded,
 }
 
-/// Sends a query to the replica `node`, verifies the messages in the answer, and passes the valid
-/// messages to the core. Each invalid message counts towards a ban of the replica.
 async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> Outcome {
     let Some(peer) = peer_book.peer(node) else { return Outcome::Done };
     let answer = match handle

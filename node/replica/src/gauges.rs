@@ -8,11 +8,9 @@ use smt_types::Epoch;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// The measurements of a replica. The core thread writes most of them, and the programs thread
-/// writes `programs_us` and `gas`. All times are in microseconds.
+/// The measurements of a replica. All times are in microseconds.
 #[derive(Debug)]
 pub struct Gauges {
-    /// When the replica started.
     started: Instant,
     /// The time from the replica's start until it executed its newest cut, or `u64::MAX` before the
     /// first cut.
@@ -20,29 +18,15 @@ pub struct Gauges {
     /// The core thread's heartbeat: the wall-clock time at which it last finished a group of
     /// inputs. An idle thread still updates it twice a second.
     beat_us: AtomicU64,
-    /// How far this replica is behind: the number of epochs that its shard has certified, but whose
-    /// cuts this replica has not decided yet.
     behind: AtomicU64,
-    /// The number of cuts that this replica has decided since the newest certified header.
     uncertified: AtomicU64,
-    /// The timestamp of the newest cut, or 0 before the first cut.
     cut_us: AtomicU64,
     has_ended: AtomicBool,
-    /// The total time that the programs thread has worked since the start.
     programs_us: AtomicU64,
-    /// The total gas that programs have charged since the start.
     gas: AtomicU64,
-    /// The memory held by old versions of the tries while a cut's state is served to other nodes,
-    /// in bytes.
     held_bytes: AtomicU64,
-    /// The epoch of the oldest state that other nodes have recently downloaded from this replica,
-    /// or 0 if there is none. Those nodes need all later cuts in order to catch up.
     needed_from: AtomicU64,
-    /// The time until which the core skips its requests for cuts, because the stream task is
-    /// delivering them. The stream task writes this value.
     quiet_until_us: AtomicU64,
-    /// The number of payments that have reached each stage since the start, in the order of
-    /// [`STAGES_FOLLOWED`]. A stage is a payment's status, such as certified, final or rejected.
     stages: [AtomicU64; STAGES_FOLLOWED.len()],
 }
 
@@ -71,6 +55,7 @@ pub struct Pulse {
     /// The memory held for serving a cut's state to other nodes, in bytes.
     pub held_bytes: u64,
     /// The epoch of the oldest state that other nodes have recently downloaded from this replica.
+    /// Those nodes need all later cuts in order to catch up.
     pub needed_from: Option<Epoch>,
     /// The number of payments that have reached each stage in `STAGES_FOLLOWED` since the start.
     pub stages: [u64; STAGES_FOLLOWED.len()],
@@ -90,7 +75,6 @@ impl Pulse {
 }
 
 impl Gauges {
-    /// Creates the gauges of a replica that starts now.
     pub(crate) fn start() -> Gauges {
         Gauges {
             started: Instant::now(),
@@ -113,12 +97,10 @@ impl Gauges {
         u64::try_from(self.started.elapsed().as_micros()).unwrap_or(0)
     }
 
-    /// Records that a cut has just been executed.
     pub(crate) fn executed(&self) {
         self.executed_us.store(self.uptime_us(), Ordering::Relaxed);
     }
 
-    /// Records the core thread's heartbeat and progress after a group of inputs.
     pub(crate) fn beat(&self, now_us: u64, replica: &Replica<ShardLedger>) {
         self.beat_us.store(now_us, Ordering::Relaxed);
         self.behind.store(replica.behind(), Ordering::Relaxed);
@@ -130,31 +112,24 @@ impl Gauges {
         }
     }
 
-    /// Adds the time and gas of one job of the programs thread.
     pub(crate) fn ran_programs(&self, time: Duration, gas: u64) {
         self.gas.fetch_add(gas, Ordering::Relaxed);
         self.programs_us.fetch_add(u64::try_from(time.as_micros()).unwrap_or(0), Ordering::Relaxed);
     }
 
-    /// Records what this replica retains for nodes that download its state: the memory in bytes,
-    /// and the epoch from which those nodes need cuts.
     pub(crate) fn set_serving(&self, held_bytes: usize, needed_from: Option<Epoch>) {
         self.held_bytes.store(u64::try_from(held_bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
         self.needed_from.store(needed_from.map_or(0, |epoch| epoch.0), Ordering::Relaxed);
     }
 
-    /// Tells the core to skip its requests for cuts until `time_us`. The stream task calls this
-    /// after each delivery, and with 0 when it stops.
     pub(crate) fn quiet_until(&self, time_us: u64) {
         self.quiet_until_us.store(time_us, Ordering::Relaxed);
     }
 
-    /// Returns whether the stream task is delivering cuts, so that the core need not request them.
     pub(crate) fn is_streaming(&self, now_us: u64) -> bool {
         now_us < self.quiet_until_us.load(Ordering::Relaxed)
     }
 
-    /// Adds `payments` to the counter of `stage`. Does nothing if that stage has no counter.
     pub(crate) fn reached(&self, stage: Stage, payments: usize) {
         let counters = STAGES_FOLLOWED.iter().zip(&self.stages);
         if let Some((_, counter)) = counters.into_iter().find(|(followed, _)| **followed == stage) {

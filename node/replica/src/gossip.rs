@@ -1,5 +1,4 @@
 //! Validates the snapshots that arrive by gossip, and decides which of them to relay and to use.
-//! The ingress task calls this module for each gossiped message.
 //!
 //! A snapshot is either a shard's certified header or a replica's signed summary of a triangle. It
 //! is published on the gossip topic of the parent triangle.
@@ -12,8 +11,8 @@ use crate::handle::ReplicaHandle;
 use crate::hierarchy::{BYTES_MAX, enqueue, topic};
 use crate::job::{Job, Taken};
 use smt_base::clock::Clock;
-use smt_gossip::Verdict;
-use smt_hierarchy::{self as hierarchy, Claims, is_in};
+use smt_gossip::Validation;
+use smt_hierarchy::{self as hierarchy, Attestations, is_in};
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical, Digest, Epoch, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,23 +29,13 @@ const ROUNDS: (u64, u64) = (8, 1);
 /// it would otherwise delay the other tasks on the same tokio worker.
 const MANY_SIGNERS: usize = 4;
 
-/// The headers and summaries that were relayed recently.
 #[derive(Debug, Default)]
 pub(super) struct Gossip {
-    /// The epochs and digests of each shard's newest headers.
     headers: BTreeMap<ShardAddress, BTreeSet<(Epoch, Digest)>>,
-    /// The signed summaries, by round and triangle. `Claims` refuses duplicates, and limits the
-    /// number of summaries from each signer.
-    summaries: BTreeMap<(u64, ShardAddress), Claims>,
+    summaries: BTreeMap<(u64, ShardAddress), Attestations>,
 }
 
 impl Gossip {
-    /// Verifies a gossiped snapshot and, if it is valid, passes it to the hierarchy task. A header
-    /// also goes to the core. `from` is the replica that relayed the snapshot, if known, and
-    /// `received_on` is the gossip topic.
-    ///
-    /// Returns `Accept` if the snapshot should be relayed, `Reject` if it is invalid and its sender
-    /// is at fault, and `Ignore` if it should only be dropped.
     pub(super) async fn validate(
         &mut self,
         handle: &ReplicaHandle,
@@ -54,9 +43,9 @@ impl Gossip {
         from: Option<NodeId>,
         received_on: &str,
         body: &[u8],
-    ) -> Verdict {
+    ) -> Validation {
         let Ok(message) = hierarchy::Message::from_bytes(body, BYTES_MAX) else {
-            return Verdict::Reject;
+            return Validation::Reject;
         };
         let (triangle, sender) = match &message {
             hierarchy::Message::Header(certified) => {
@@ -64,7 +53,7 @@ impl Gossip {
                 // Ignore a header that is already known, even if this copy has different signers.
                 let known = self.headers.get(&header.shard);
                 if known.is_some_and(|known| known.contains(&(header.epoch, header.digest()))) {
-                    return Verdict::Ignore;
+                    return Validation::Ignore;
                 }
                 // A header has no single author, so its shard's first seat stands in as the sender.
                 (header.shard, NodeId { shard: header.shard, replica: smt_types::ReplicaIndex(0) })
@@ -78,12 +67,11 @@ impl Gossip {
                 if !is_current
                     || summaries.is_some_and(|summaries| !summaries.accepts(&signed.by, summary))
                 {
-                    return Verdict::Ignore;
+                    return Validation::Ignore;
                 }
                 (summary.triangle, signed.by)
             }
-            // The hierarchy's other messages are never gossiped.
-            _ => return Verdict::Reject,
+            _ => return Validation::Reject,
         };
         let sender = from.unwrap_or(sender);
         // A snapshot belongs on the topic of its parent triangle, and concerns us only if our shard
@@ -91,7 +79,7 @@ impl Gossip {
         let is_our_topic =
             |above: ShardAddress| is_in(&handle.node.shard, &above) && topic(&above) == received_on;
         if !triangle.parent().is_some_and(is_our_topic) {
-            return Verdict::Ignore;
+            return Validation::Ignore;
         }
         let is_slow = matches!(
             &message,
@@ -105,13 +93,12 @@ impl Gossip {
                 // The sender is at fault unless the snapshot names a replaced or unknown committee.
                 // For an unknown one, `refused` also has the sender asked for hand-overs.
                 return if handle.refused(sender, &refused) == Taken::Refused {
-                    Verdict::Reject
+                    Validation::Reject
                 } else {
-                    Verdict::Ignore
+                    Validation::Ignore
                 };
             }
         };
-        // Count the snapshot for the metrics.
         handle.folded.count(triangle.level());
         match &*checked {
             hierarchy::Message::Header(certified) => {
@@ -127,11 +114,10 @@ impl Gossip {
                 if let Ok(message) = handle.gate.message(sender, Message::Header(certified.clone()))
                     && handle.push(Job::Messages(vec![(sender, message)], None)).await.is_err()
                 {
-                    return Verdict::Ignore;
+                    return Validation::Ignore;
                 }
             }
             hierarchy::Message::Summary(signed) => {
-                // Forget the rounds that are too old to relay, and remember this summary.
                 let (round, signed) = (signed.summary.round, signed.as_ref().clone());
                 let oldest = handle.folded.round_at(clock.now()).saturating_sub(ROUNDS.0);
                 self.summaries = self.summaries.split_off(&(oldest, ShardAddress::ROOT));
@@ -140,6 +126,6 @@ impl Gossip {
             _ => {}
         }
         enqueue(handle, (sender, checked));
-        Verdict::Accept
+        Validation::Accept
     }
 }

@@ -1,14 +1,15 @@
-//! Keeps the *roster*, this node's record of every shard's committees, up to date. It requests
-//! hand-overs from each replica that connects or that refers to an unknown committee.
+//! Keeps the [`Roster`](smt_consensus::Roster) up to date. It requests hand-overs from each replica
+//! that connects or that refers to an unknown committee.
 //!
 //! Hand-overs are pulled with requests, so that a node whose key has been replaced can learn of its
 //! replacement. Its peers no longer exchange protocol messages with such a node, but they still
 //! answer its requests.
 //!
-//! A node that was offline while all its peers got new keys needs a *bootnode*, a peer that its
-//! operator has configured. The reason is that the handshake refuses a peer whose key comes from a
-//! hand-over that the node does not know yet. It makes an exception only for bootnodes, and for a
-//! key that a cut has announced as the next holder of a seat.
+//! A node that was offline while all its peers got new keys needs a
+//! [bootnode](crate::peers::discovery::Discovery::bootnodes). The reason is that the handshake
+//! refuses a peer whose key comes from a hand-over that the node does not know yet. It makes an
+//! exception only for bootnodes, and for a key that a cut has announced as the next holder of a
+//! seat.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -26,22 +27,16 @@ use tokio::sync::broadcast::{self, error::RecvError};
 use tokio::task::JoinSet;
 use tracing::debug;
 
-/// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The pause between two requests to the same peer.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// The number of retries when a peer does not answer.
 const RETRIES: usize = 4;
 
-/// The task that requests hand-overs from peers.
 pub(super) struct HandOvers {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) peer_book: Arc<PeerBook>,
-    /// Receives connection events. `Contact::Met` means that a peer has connected.
     pub(super) contacts: broadcast::Receiver<Contact>,
-    /// Receives the replicas that have referred to a committee that this node does not know.
     pub(super) ahead: fair::Receiver<NodeId, NodeId>,
 }
 
@@ -58,8 +53,6 @@ impl HandOvers {
             && self.handle.swarm().connected().iter().any(|other| hops(other) == Some(1))
     }
 
-    /// Requests hand-overs from each peer that connects or refers to an unknown committee, with at
-    /// most one request in flight per peer. Runs until the task is aborted.
     pub(super) async fn run(mut self) {
         let mut asked: BTreeSet<PeerId> = BTreeSet::new();
         let mut answers: JoinSet<PeerId> = JoinSet::new();
@@ -68,7 +61,6 @@ impl HandOvers {
                 contact = self.contacts.recv() => match contact {
                     Ok(Contact::Met(peer)) if self.can_skip(&peer) => continue,
                     Ok(Contact::Met(peer)) => vec![peer],
-                    // A failed handshake or a seat's new keys bring no peer to ask.
                     Ok(Contact::Refused(..) | Contact::Replaced(_)) => continue,
                     // Some events were missed, so ask every connected peer.
                     Err(RecvError::Lagged(_)) => self.handle.swarm().connected(),
@@ -93,13 +85,11 @@ impl HandOvers {
     }
 }
 
-/// Requests hand-overs from one peer until it has no new ones, and returns the peer's id. Each
-/// valid hand-over is added to the roster and passed to the core. `is_replica` tells whether the
-/// peer is known to hold a seat.
+/// Requests hand-overs from one peer until it has no new ones. `is_replica` tells whether the peer
+/// is known to hold a seat.
 async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> PeerId {
     let mut tries = 0..RETRIES;
     loop {
-        // Build the request, which names the newest committee that we know of each shard.
         let known = handle.gate.roster().ask();
         let Some(hand_overs) = ask(handle.swarm(), peer, known.clone()).await else {
             debug!(%peer, "no hand-overs");
@@ -109,7 +99,6 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
         // A hand-over carries its own proof, so its sender does not matter.
         let from = NodeId::follower(handle.node().shard);
         for hand_over in hand_overs {
-            // Stop at the first hand-over that was not verified and passed to the core.
             if ingress::deliver(&handle, from, Message::HandOver(Box::new(hand_over))).await
                 != Taken::Handed
             {
@@ -135,7 +124,6 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
 /// the newest committee that we know of each shard. Returns the hand-overs unverified, or `None` if
 /// the request fails.
 pub async fn ask(swarm: &SwarmHandle, peer: PeerId, known: message::Ask) -> Option<Vec<HandOver>> {
-    // `Ask::Follow` wraps a query of the protocol in a request.
     let body = Ask::Follow(known).encode();
     let answer = match swarm.request(peer, body.clone(), REQUEST_TIMEOUT).await {
         Ok(answer) => answer,

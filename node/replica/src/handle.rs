@@ -1,8 +1,4 @@
 //! The interface of a running replica for the rest of the process.
-//!
-//! The RPC server and the replica's background tasks share one `ReplicaHandle`. They use it to
-//! queue inputs (*jobs*) for the core thread, to read the replica's status, and to reach its store
-//! and its peers.
 
 use crate::batcher::Batcher;
 use crate::caches::CacheSizes;
@@ -91,17 +87,12 @@ pub struct Status {
 /// A running replica.
 pub struct ReplicaHandle {
     pub(crate) node: NodeId,
-    /// The core thread's input queue.
     pub(crate) jobs: SyncSender<Job>,
-    /// Limits the peers' messages in the job queue, by their number and their bytes.
     pub(crate) messages: Arc<Semaphore>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
-    /// Verifies incoming messages and clients' requests.
     pub(crate) gate: Gate,
-    /// The queue that verifies clients' payments and passes them to the core.
     pub(crate) payments: Payments<Job>,
-    /// The queue that verifies clients' operations and passes them to the core.
     pub(crate) operations: Batcher<Unchecked, Job>,
     /// Distributes events to waiting clients.
     pub events: Arc<Events>,
@@ -109,15 +100,11 @@ pub struct ReplicaHandle {
     pub(crate) gauges: Arc<Gauges>,
     /// The newest state of the shared objects.
     pub objects: watch::Receiver<LiveObjects>,
-    /// Broadcasts connection events, such as that a peer has connected.
     pub(crate) contacts: broadcast::Sender<Contact>,
-    /// The hierarchy task's queue of verified messages.
     pub(crate) hierarchy_inbox: fair::Sender<NodeId, Received>,
-    /// Reports replicas that refer to an unknown committee to the task that requests hand-overs.
     pub(crate) ahead: fair::Sender<NodeId, NodeId>,
     /// A channel that closes when the core thread exits.
     pub ended: watch::Receiver<()>,
-    /// The recent summaries of triangles, including the global cuts.
     pub(crate) folded: Folded,
     /// The temporary connections to distant shards.
     pub visits: Arc<Visits>,
@@ -207,8 +194,6 @@ impl ReplicaHandle {
         wanted: Stage,
         deadline: Instant,
     ) -> Result<Vec<Progress>, Unavailable> {
-        // The queue reports through `ticket` whether each payment was accepted, and `watch` then
-        // follows the payments' later stages.
         let (watch, ticket) = self.events.watches.open(payments.iter().map(Submission::id), wanted);
         self.payments.submit(payments, ticket);
         watch.wait(deadline).await.ok_or(Unavailable::Stopped)
@@ -224,7 +209,6 @@ impl ReplicaHandle {
     /// replica stops, or is paused for lack of disk space.
     pub async fn operate(&self, operation: SignedOperation) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
-        // The 1 is the number of signatures to verify.
         self.operations.push((operation, reply), 1);
         answer.await.ok()
     }
@@ -260,7 +244,6 @@ impl ReplicaHandle {
     ) -> Result<T, Unavailable> {
         let (reply, answer) = oneshot::channel();
         let boxed: Question = Box::new(move |replica, disk| {
-            // The caller may be gone.
             drop(reply.send(question(replica, disk)));
         });
         self.push(Job::Ask(boxed)).await?;
@@ -297,7 +280,6 @@ impl ReplicaHandle {
         });
     }
 
-    /// Changes the replica's status under its lock.
     pub(crate) fn with_status(&self, change: impl FnOnce(&mut Status)) {
         change(&mut self.status.lock().unwrap_or_else(PoisonError::into_inner));
     }
@@ -310,7 +292,6 @@ impl ReplicaHandle {
             .unwrap_or(Err(Unavailable::Busy))
     }
 
-    /// Queues a job, and waits as long as the queue is full.
     pub(crate) async fn push_waiting(&self, mut job: Job) -> Result<(), Unavailable> {
         loop {
             match self.jobs.try_send(job) {

@@ -1,8 +1,6 @@
-//! The hierarchy task, which performs a replica's part in computing the global cut. In each round,
-//! each triangle combines (*folds*) the headers or summaries of its three parts into one summary.
+//! The hierarchy task, which performs a replica's part in computing the global cut.
 //!
-//! The state machine is in [`smt_hierarchy`]. This module connects it to gossip, direct messages
-//! and the clock. Payments and credits do not depend on this task.
+//! The state machine is in [`smt_hierarchy`]. Payments and credits do not depend on this task.
 
 use crate::folded::Received;
 use crate::handle::ReplicaHandle;
@@ -23,13 +21,12 @@ use tracing::{debug, error};
 
 /// The first byte of a direct message for the hierarchy task. A message for the core thread begins
 /// with a small number instead, so the two cannot be confused.
-const MARK: u8 = 0xff;
+const TAG: u8 = 0xff;
 
 /// Maximum size of a gossiped message, in bytes. A header that updates more than about 500 channels
 /// exceeds this size and is not gossiped, so the other shards of its triangle have to request it.
 pub(super) const BYTES_MAX: usize = 63 << 10;
 
-/// Maximum number of waiting messages of one sender, and of their bytes.
 pub(super) const WAITING_MAX: usize = 1024;
 pub(super) const WAITING_BYTES_MAX: usize = 1 << 20;
 
@@ -39,9 +36,8 @@ pub fn topic(triangle: &ShardAddress) -> String {
     format!("triangle/{triangle}")
 }
 
-/// Strips the leading `MARK` byte from a hierarchy message. Returns `None` for any other message.
-pub(super) fn unmarked(body: &[u8]) -> Option<&[u8]> {
-    body.strip_prefix(&[MARK])
+pub(super) fn untagged(body: &[u8]) -> Option<&[u8]> {
+    body.strip_prefix(&[TAG])
 }
 
 /// Queues a message for the hierarchy task, or drops it if its sender has too many waiting. The
@@ -51,10 +47,6 @@ pub(super) fn enqueue(handle: &ReplicaHandle, (from, message): Received) {
     handle.hierarchy_inbox.offer(from, bytes, (from, message));
 }
 
-/// Decodes and verifies a direct message from the replica `from`, and queues it for the hierarchy
-/// task. Returns `Handed` for a valid message, even if the queue is full and the message is lost,
-/// and `Refused` if the sender is at fault. Returns `Dropped` if the message names a replaced or
-/// unknown committee, as an honest sender's can.
 pub(super) fn deliver(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken {
     let message = Message::from_bytes(bytes, MAX_MESSAGE_BYTES).ok();
     match message.map(|message| smt_hierarchy::verify(&handle.gate, message)) {
@@ -91,13 +83,11 @@ pub(super) fn deliver_sibling_header(
     }
 }
 
-/// The state of the hierarchy task.
 pub(super) struct HierarchyTask {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) peer_book: Arc<PeerBook>,
     pub(super) hierarchy: Hierarchy,
     pub(super) clock: Clock,
-    /// Receives verified messages, each with its sender.
     pub(super) inbox: fair::Receiver<NodeId, Received>,
 }
 
@@ -113,8 +103,6 @@ fn stored_headers(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
 }
 
 impl HierarchyTask {
-    /// Feeds the state machine with peers' messages, newly certified headers and timer ticks, and
-    /// carries out its effects. Runs until the task is aborted.
     pub(super) async fn run(mut self) {
         let mut headers = self.handle.events.headers();
         let mut effects = Vec::new();
@@ -144,7 +132,6 @@ impl HierarchyTask {
         }
     }
 
-    /// Turns a certified header that this replica already has into an input for the hierarchy.
     fn header_input(&self, header: &CertifiedHeader) -> Option<Input> {
         // This is cheap for a header that has just been verified, because signature checks are
         // cached.
@@ -154,15 +141,12 @@ impl HierarchyTask {
         Some(Input::Message(self.handle.node, checked))
     }
 
-    /// Carries out an effect of the state machine: sends or gossips a message, keeps a finished
-    /// summary for queries, or records in the replica's status whether the money in a global cut
-    /// adds up to the genesis supply.
     fn carry_out(&self, effect: Effect) {
         let node = self.handle.node;
         match effect {
             Effect::Send(to, message) => {
                 let Some(peer) = self.peer_book.peer(to) else { return };
-                let mut bytes = vec![MARK];
+                let mut bytes = vec![TAG];
                 bytes.extend(message.to_bytes());
                 if let Err(error) = self.handle.swarm.send(peer, Bytes::from(bytes)) {
                     debug!(%node, %to, %error, "message of the hierarchy not sent");

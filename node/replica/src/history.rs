@@ -1,9 +1,9 @@
 //! Reads an account's history, the list of payments that it has made and received, for clients'
-//! queries. (This is not the shard's history, which is a Merkle log.)
+//! queries.
 //!
-//! Recent payments come from the store. Its index has one key-value pair, a *history row*, for each
-//! entry of an account's history. Most rows only point to the batch or the parcel that contains the
-//! payment. Older payments come from the archive, where each cut contains the payments themselves.
+//! Recent payments come from the store. Its index has one [`HistoryRow`] for each entry of an
+//! account's history. Most rows only point to the batch or the parcel that contains the payment.
+//! Older payments come from the archive, where each cut contains the payments themselves.
 
 use smt_archive::body::Decided;
 use smt_consensus::Reader;
@@ -42,13 +42,11 @@ pub struct HistoryEntry {
     pub adjusted: bool,
 }
 
-/// Maximum size of a history row's value, in bytes.
 const MAX_ROW_BYTES: usize = 1 + MAX_CREDIT_BYTES;
 
 /// Resolves history rows into entries, and caches batches so that each is read only once.
 pub struct HistoryReader<'a> {
     reader: &'a dyn Reader,
-    /// The batches read so far, by digest. `None` means that the batch could not be read.
     batches: BTreeMap<Digest, Option<Excerpt>>,
 }
 
@@ -61,10 +59,8 @@ impl<'a> HistoryReader<'a> {
 
     /// Resolves a history row into an entry. Returns `None` if the row or its payment is damaged.
     pub fn entry(&mut self, key: &[u8], value: &[u8]) -> Option<HistoryEntry> {
-        // `out` tells whether the account is the payer.
         let (epoch, out, _) = stored::read_history_key(key)?;
         match HistoryRow::from_bytes(value, MAX_ROW_BYTES).ok()? {
-            // A payment of this shard, given by its batch and its index there.
             HistoryRow::Payment(number, index) => {
                 let (reader, digest) =
                     (self.reader, stored::cut_batch(self.reader, epoch, number)?);
@@ -73,7 +69,6 @@ impl<'a> HistoryReader<'a> {
                 let payment = &batch.payment(index)?.payment;
                 Some(entry_for(&Credit::of_payment(payment), out, epoch))
             }
-            // A credit from another shard, given by that shard and the credit's number.
             HistoryRow::Credit(source, number) => {
                 Some(entry_for(&stored::credit(self.reader, source, number)?, out, epoch))
             }
@@ -152,8 +147,6 @@ pub fn archived(
     entries
 }
 
-/// Builds the history entry for a credit that was applied in `epoch`, as seen by its payer if `out`
-/// is set and by its payee otherwise.
 fn entry_for(credit: &Credit, out: bool, epoch: Epoch) -> HistoryEntry {
     let Credit { payer, seq, payment: id, payee, amount, .. } = *credit;
     let (counterparty, memo) =

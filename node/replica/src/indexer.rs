@@ -10,10 +10,9 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
-/// Maximum number of queued write sets. The core blocks while the queue is full.
+/// The core blocks while this many write sets are queued.
 const WAITING_MAX: usize = 64;
 
-/// A command from the core thread to the index thread.
 enum Command {
     Write(WriteSet),
     /// A barrier that is acknowledged once all earlier sets are written.
@@ -28,10 +27,6 @@ pub(crate) struct Indexer {
 }
 
 impl Indexer {
-    /// Starts the index thread.
-    ///
-    /// # Errors
-    /// The thread cannot be started.
     pub(crate) fn start(node: NodeId, store: Arc<Store>) -> std::io::Result<Indexer> {
         let (commands, queue) = sync_channel(WAITING_MAX);
         let run = move || {
@@ -48,10 +43,6 @@ impl Indexer {
         Ok(Indexer { commands, thread: Some(thread) })
     }
 
-    /// Queues writes as one atomic set.
-    ///
-    /// # Errors
-    /// The error with which an earlier set failed. The store accepts no further commits after that.
     pub(crate) fn write(&mut self, writes: WriteSet) -> Result<(), StoreError> {
         if writes.is_empty() || self.commands.send(Command::Write(writes)).is_ok() {
             Ok(())
@@ -60,10 +51,6 @@ impl Indexer {
         }
     }
 
-    /// Waits until all queued sets are written.
-    ///
-    /// # Errors
-    /// As [`Self::write`].
     pub(crate) fn flush(&mut self) -> Result<(), StoreError> {
         let (barrier, reached) = sync_channel(0);
         if self.commands.send(Command::Barrier(barrier)).is_ok() && reached.recv().is_ok() {

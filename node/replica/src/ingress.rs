@@ -13,7 +13,7 @@ use crate::job::{Job, Taken, Unavailable};
 use crate::peers::{Contact, Guests, PeerBook};
 use smt_base::clock::Clock;
 use smt_consensus::verify::{Refused, VerifiedMessage};
-use smt_gossip::{Bytes, EventReceiver, PeerId, ReplySlot, SwarmEvent, Verdict};
+use smt_gossip::{Bytes, EventReceiver, PeerId, Responder, SwarmEvent, Validation};
 use smt_types::Canonical;
 use smt_types::evidence::Evidence;
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
@@ -53,12 +53,12 @@ pub struct Forwarded {
     /// The request's bytes.
     pub body: Bytes,
     /// The channel through which to send the answer.
-    pub reply: ReplySlot,
+    pub reply: Responder,
     /// Whether the sender is a guest, meaning a node that is not a committee member.
     pub is_guest: bool,
     /// A guest's IP address. Anybody can create any number of identities, so guests are limited by
     /// address.
-    pub origin: Option<std::net::IpAddr>,
+    pub subnet: Option<std::net::IpAddr>,
 }
 
 /// The callback that answers other nodes' requests, such as forwarded calls of their clients.
@@ -66,9 +66,7 @@ pub type Answerer = Arc<dyn Fn(Forwarded) + Send + Sync>;
 
 /// Handles the swarm's events until the swarm or the core exits.
 ///
-/// Protocol messages are verified in groups and passed to the core. Gossip is validated, requests
-/// go to `answer`, and connection events are broadcast to the other tasks. `guests` are the peers
-/// without a seat that this node serves.
+/// `guests` are the peers without a seat that this node serves, and `answer` handles requests.
 pub(crate) async fn run(
     handle: Arc<ReplicaHandle>,
     mut events: EventReceiver,
@@ -109,10 +107,10 @@ pub(crate) async fn run(
             }
             Some(SwarmEvent::Gossip { from, topic, id, body }) => {
                 let sender = peer_book.unbanned_node(&from);
-                let verdict = gossip.validate(&handle, &clock, sender, &topic, &body).await;
-                // The swarm relays the message only if the verdict accepts it.
-                handle.swarm.report(id, verdict);
-                if let (Verdict::Reject, Some(sender)) = (verdict, sender) {
+                let validation = gossip.validate(&handle, &clock, sender, &topic, &body).await;
+                // The swarm relays the message only if we accept it.
+                handle.swarm.report(id, validation);
+                if let (Validation::Reject, Some(sender)) = (validation, sender) {
                     blame(&handle, &peer_book, sender, from);
                 }
             }
@@ -121,25 +119,22 @@ pub(crate) async fn run(
             Some(SwarmEvent::Request { from, body, reply }) => {
                 let seat = peer_book.unbanned_node(&from);
                 if seat.is_some() {
-                    answer(Forwarded { from, seat, body, reply, is_guest: false, origin: None });
+                    answer(Forwarded { from, seat, body, reply, is_guest: false, subnet: None });
                 }
             }
             // On the protocol for non-members, serve only admitted guests and known replicas. The
             // handshake also lets in other peers, but only so that we can request hand-overs from
             // them.
-            Some(SwarmEvent::OtherRequest { from, origin, body, reply })
+            Some(SwarmEvent::OtherRequest { from, subnet, body, reply })
                 if guests.has(&from) || peer_book.node(&from).is_some() =>
             {
                 let seat = peer_book.node(&from);
-                answer(Forwarded { from, seat, body, reply, is_guest: true, origin })
+                answer(Forwarded { from, seat, body, reply, is_guest: true, subnet })
             }
-            // A peer has failed the handshake.
             Some(SwarmEvent::Refused { peer, refusal }) => {
                 warn!(%peer, %refusal, "disconnected from a peer");
-                // There may be no subscribers.
                 drop(handle.contacts.send(Contact::Refused(peer, refusal)));
             }
-            // Tell the core if the new peer is a replica, and the other tasks in any case.
             Some(SwarmEvent::Connected(peer)) => {
                 if let Some(node) = peer_book.node(&peer)
                     && handle.push(Job::Met(node)).await == Err(Unavailable::Stopped)
@@ -148,15 +143,11 @@ pub(crate) async fn run(
                 }
                 drop(handle.contacts.send(Contact::Met(peer)));
             }
-            // Other connection events need no handling, because the swarm tracks who is connected.
             _ => {}
         }
     }
 }
 
-/// Decodes a peer's message. If it is for the core, returns it unverified, with the sender's peer
-/// id and replica id. A message for the hierarchy task is verified and queued right here. An
-/// invalid message counts towards a ban of its sender.
 fn decode_and_route(
     handle: &ReplicaHandle,
     peer_book: &PeerBook,
@@ -167,8 +158,7 @@ fn decode_and_route(
         debug!(from = %peer, "message of an unknown or disconnected peer");
         return None;
     };
-    // A message for the hierarchy task begins with a marker byte, which `unmarked` strips.
-    let is_refused = match hierarchy::unmarked(body) {
+    let is_refused = match hierarchy::untagged(body) {
         Some(bytes) => hierarchy::deliver(handle, sender, bytes) == Taken::Refused,
         None => match Message::from_bytes(body, MAX_MESSAGE_BYTES) {
             Ok(message) => return Some((peer, (sender, message))),
@@ -184,8 +174,6 @@ fn decode_and_route(
     None
 }
 
-/// Records that `sender` sent a message that no honest replica would send. After too many, the
-/// sender is disconnected and banned for a while.
 pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId, peer: PeerId) {
     if peer_book.blame(sender) {
         warn!(
@@ -197,7 +185,6 @@ pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId
     }
 }
 
-/// Verifies a message and passes it to the core.
 pub(crate) async fn deliver(handle: &ReplicaHandle, from: NodeId, message: Message) -> Taken {
     deliver_all(handle, vec![(from, message)])
         .await
@@ -205,8 +192,6 @@ pub(crate) async fn deliver(handle: &ReplicaHandle, from: NodeId, message: Messa
         .unwrap_or(Taken::Stopped)
 }
 
-/// Verifies messages and passes the valid ones to the core together. Returns the outcome for each
-/// message, or `None` if the core has exited.
 pub(crate) async fn deliver_all(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
@@ -225,11 +210,8 @@ pub(crate) async fn deliver_all(
     Some(taken)
 }
 
-/// Verifies messages. Returns the outcome for each message and the list of valid messages, which
-/// the caller has to pass to the core. Returns `None` if the replica is shutting down.
-///
-/// Headers in valid messages are also offered to the hierarchy task. A batch with an invalid
-/// payment is reported to the core as evidence against its gateway.
+/// Returns the outcome for each message and the list of valid messages, which the caller has to
+/// pass to the core. Returns `None` if the replica is shutting down.
 pub(crate) async fn check_all(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
@@ -262,8 +244,6 @@ pub(crate) async fn check_all(
             }
             Err(refused) => {
                 debug!(%from, kind, %refused, "message refused");
-                // This gives `Dropped` if the message names a replaced or unknown committee, as an
-                // honest sender's can. Any other fault gives `Refused`, which blames the sender.
                 handle.refused(from, &refused)
             }
         });
@@ -286,7 +266,6 @@ fn signatures(message: &Message) -> usize {
     }
 }
 
-/// Verifies messages and returns the results in order, or `None` if the runtime is shutting down.
 async fn verify(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,

@@ -1,8 +1,5 @@
-//! *Jobs*, the inputs that other threads and tasks queue for the core thread, and the outcomes of
-//! queuing them.
-//!
-//! The core thread processes several jobs and then commits their writes together, which is called a
-//! *group commit*.
+//! The inputs that other threads and tasks queue for the [core thread](crate::core), and the
+//! outcomes of queuing them.
 
 use crate::operations::{Call, Outcome};
 use crate::payments::Checked;

@@ -5,7 +5,7 @@
 //! | --- | --- |
 //! | [`start`](mod@start) | opens a store and starts a replica from it |
 //! | [`first_start`] | the operator's permission to vote from a new store |
-//! | [`exported`] | the mark that keeps an exported store from voting again |
+//! | [`exported`] | the file that keeps an exported store from voting again |
 //! | [`handle`] | the replica's interface for the rest of the process |
 //! | [`core`], [`job`] | the core's thread and its inputs: it steps, commits one write set, and then sends messages |
 //! | `programs` | the threads that run the programs of shared objects |

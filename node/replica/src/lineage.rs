@@ -7,7 +7,7 @@
 //!
 //! The store holds an index of the archive in [`Column::Archived`]. It maps an account's address,
 //! or the id of a payment or operation, to the running numbers of the epochs in which it occurs. So
-//! a query opens only the segments of those epochs. The `archiver` module builds the index.
+//! a query opens only the segments of those epochs.
 
 use crate::past::{Continuation, Past};
 use smt_archive::body::Decided;
@@ -45,7 +45,6 @@ fn tag_of_calls(object: &Address) -> Tag {
     tag_of_address(object).map(|byte| !byte)
 }
 
-/// Returns the objects that an operation has called, as far as the history shows them.
 fn called<'a>(entry: &'a RanEntry, ran: &'a RanOperation) -> impl Iterator<Item = Address> + 'a {
     let emitters = ran.events.iter().map(|(object, ..)| *object);
     entry.item_of(ran).and_then(Item::object).into_iter().chain(emitters)
@@ -79,7 +78,6 @@ pub(crate) fn tags(
     tags
 }
 
-/// Returns the key in [`Column::Archived`] that records that `tag` occurs in an epoch.
 pub(crate) fn index_key(tag: Tag, running: u64) -> Vec<u8> {
     [tag, running.to_be_bytes()].concat()
 }
@@ -124,7 +122,6 @@ impl Generation {
 /// Reads a shard's past by running numbers. All methods block.
 pub struct Lineage {
     store: Arc<Store>,
-    /// The ancestors' shards, oldest first.
     earlier: Vec<Generation>,
     current: Generation,
     /// Whether the ancestors have segments that queries cannot find yet.
@@ -189,7 +186,6 @@ impl Lineage {
         (found, running.saturating_sub(found.offset))
     }
 
-    /// Returns what this node has of the ancestors, newest first.
     pub(crate) fn earlier(&self) -> impl Iterator<Item = &Arc<Past>> {
         self.earlier.iter().rev().filter_map(|generation| generation.past.as_ref())
     }
@@ -270,7 +266,6 @@ impl Lineage {
         self.epochs_with(tag_of_address(account), span, order, limit)
     }
 
-    /// Returns up to `limit` running numbers of `span` that the index lists under `tag`.
     fn epochs_with(
         &self,
         tag: Tag,

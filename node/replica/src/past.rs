@@ -1,20 +1,12 @@
-//! Reads the shard's past epochs, for clients' queries, for peers that download them, and for the
-//! tasks that maintain the archive. Recent epochs are in the RocksDB store, and older epochs are in
-//! the *archive*, a folder of files.
-//!
-//! An archive file is called a *segment*, and covers consecutive epochs. It begins with a *head*,
-//! which holds the certified headers of those epochs. Then comes one *frame* per epoch, which is
-//! the epoch's compressed *body*: its payments, credits and operations. Epochs are grouped into
-//! *windows* of 256, and a segment never crosses the boundary of a window.
-//!
-//! A `Past` covers one network. `lineage` joins those of a restarted network and its ancestors, and
-//! searches the archive's index.
+//! Reads the shard's past epochs in one network. [`lineage`](crate::lineage) joins those of a
+//! restarted network and its ancestors. Recent epochs are in the RocksDB store, and older epochs
+//! are in the archive's [segments](segment::Segment).
 
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
 use smt_archive::listing::segment_name;
-use smt_archive::span::{WINDOW_EPOCHS, union};
-use smt_archive::{ArchiveError, ArchivedNetwork, Epochs, Folder, Head, Span, Trust, segment};
+use smt_archive::span::{VOLUME_EPOCHS, union};
+use smt_archive::{ArchiveError, ArchivedNetwork, Epochs, Folder, Preface, Span, Trust, segment};
 use smt_base::lock;
 use smt_consensus::{Column, Reader, Write, stored};
 use smt_ledger::history::Body;
@@ -32,20 +24,17 @@ pub(crate) const PART_BYTES: usize = 1 << 20;
 /// the empty key or, for an ancestor, under its network number.
 #[derive(Clone, Debug, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub(crate) struct Indexed {
-    /// The ranges of epochs that are completely indexed.
     pub(crate) runs: Vec<Span>,
     /// No epoch before this one has any entries in the index.
     pub(crate) oldest: u64,
 }
 
 impl Indexed {
-    /// Reads the value from the store. If it is missing or damaged, no epoch counts as indexed.
     fn read(reader: &dyn Reader, key: &[u8]) -> Indexed {
         let row = reader.get(Column::Archived, key);
         row.and_then(|row| Indexed::from_bytes(&row, row.len()).ok()).unwrap_or_default()
     }
 
-    /// Returns the write that stores this value.
     pub(crate) fn write(&self, past: &Past) -> Write {
         stored::put(Column::Archived, past.indexed_key(), self)
     }
@@ -64,11 +53,9 @@ pub type Continuation = (Span, u64);
 /// Reads past epochs from the store and from the archive. All methods block.
 pub struct Past {
     store: Arc<Store>,
-    /// The shard's genesis header and committees, against which headers are verified.
     trust: Arc<Trust>,
     /// The number of epochs that the shard has had in earlier networks.
     pub(crate) offset: u64,
-    /// The network's subfolder in an archive.
     pub(crate) subfolder: String,
     /// The node's archive. It is `None` if the node prunes its history and the operator has
     /// configured no archive.
@@ -76,10 +63,7 @@ pub struct Past {
     /// Epochs whose data in the store is damaged. They count as missing, so that the archive tasks
     /// fetch them from peers.
     unreadable: Mutex<Epochs>,
-    /// The cut that was read last. It is cached because callers often read the same cut repeatedly.
     last_cut: Mutex<Option<Arc<Decided>>>,
-    /// The frame that was being served last, with its epoch. It is cached because a large frame is
-    /// sent in several parts.
     last_frame: Mutex<Option<(u64, Arc<Frame>)>>,
 }
 
@@ -134,7 +118,7 @@ impl Past {
         let is_certified =
             |epoch: &u64| stored::header(&reader, self.trust.shard(), Epoch(*epoch)).is_some();
         let certified = |run: Span| {
-            let newest = Span { first: run.last.saturating_sub(WINDOW_EPOCHS), ..run }.within(run);
+            let newest = Span { first: run.last.saturating_sub(VOLUME_EPOCHS), ..run }.within(run);
             Some(Span { last: newest.epochs().rfind(is_certified)?, ..run })
         };
         union(kept.without(&lacking).into_iter().filter_map(certified))
@@ -145,7 +129,6 @@ impl Past {
         self.folder.as_ref().map(|folder| folder.listing().epochs()).unwrap_or_default()
     }
 
-    /// Returns which epochs the archive's index covers.
     pub(crate) fn indexed(&self) -> Indexed {
         Indexed::read(&self.reader(), &self.indexed_key())
     }
@@ -218,7 +201,7 @@ impl Past {
         }
         let archived = || {
             let folder = self.folder.as_ref().filter(|_| self.searchable().contains(&epoch))?;
-            Some(folder.segment_of(epoch).ok()?.head().cut(epoch)?.header.clone())
+            Some(folder.segment_of(epoch).ok()?.preface().cut(epoch)?.header.clone())
         };
         let stored = || stored::own_header(&self.reader(), Epoch(epoch)).map(|own| own.header);
         self.trust.last.map_or_else(stored, |_| None).or_else(archived)
@@ -247,9 +230,7 @@ impl Past {
         read
     }
 
-    /// Stops using a damaged copy of `epoch`, so that the epoch is fetched again. If a segment
-    /// contains the epoch, that file is renamed to `NAME.damaged`. If no segment does, the store's
-    /// copy is marked as unreadable.
+    /// Stops using a damaged copy of `epoch`, so that the epoch is fetched again.
     pub(crate) fn discard(&self, epoch: u64, damage: &ArchiveError) {
         error!(epoch, "{damage}; the node fetches it again");
         match self
@@ -264,33 +245,28 @@ impl Past {
         }
     }
 
-    /// Builds the head of a segment for `span`, which must lie within one window. Each header comes
-    /// from an archive file if possible, and otherwise from the store.
-    pub(crate) fn head(&self, span: Span) -> Result<Head, ArchiveError> {
+    /// Builds the preface of a segment for `span`, which must lie within one volume. Each header
+    /// comes from an archive file if possible, and otherwise from the store.
+    pub(crate) fn preface(&self, span: Span) -> Result<Preface, ArchiveError> {
         let files = self.in_files();
-        // Returns the headers from `first` on that one source has: the store if no file has
-        // `first`, or else the segment that contains it.
         let part = |first: u64| {
             let rest = Span { first, last: span.last };
             match rest.without(&files).into_iter().next().filter(|run| run.first == first) {
-                Some(run) => {
-                    Head::stored(run, &self.reader(), &self.trust).ok_or(ArchiveError::Missing(run))
-                }
+                Some(run) => Preface::stored(run, &self.reader(), &self.trust)
+                    .ok_or(ArchiveError::Missing(run)),
                 None => self.in_segment(first, |segment| {
-                    segment.head().slice(rest).ok_or(ArchiveError::missing(first))
+                    segment.preface().slice(rest).ok_or(ArchiveError::missing(first))
                 }),
             }
         };
-        let mut head = part(span.first)?;
-        while head.span.last < span.last {
-            let next = part(head.span.last.saturating_add(1))?;
-            head = head.join(next);
+        let mut preface = part(span.first)?;
+        while preface.span.last < span.last {
+            let next = part(preface.span.last.saturating_add(1))?;
+            preface = preface.join(next);
         }
-        Ok(head)
+        Ok(preface)
     }
 
-    /// Returns the unverified frame of an epoch from the archive or the store, or `None` if the
-    /// epoch's body is empty.
     pub(crate) fn frame(&self, epoch: u64) -> Result<Option<Frame>, ArchiveError> {
         if self.folder.as_ref().is_some_and(|folder| folder.listing().segment_of(epoch).is_some()) {
             return self.in_segment(epoch, |segment| segment.frame(epoch));
@@ -304,7 +280,7 @@ impl Past {
     /// the segment, and where to continue unless the segment is complete.
     ///
     /// The first request has no `offset`. It starts a segment with the newest consecutive epochs of
-    /// `span` that this node has within one window. Each later request passes the span and the
+    /// `span` that this node has within one volume. Each later request passes the span and the
     /// offset that the previous answer has returned.
     ///
     /// # Errors
@@ -318,9 +294,9 @@ impl Past {
             .among(&(&self.in_store() | &self.in_files()))
             .pop()
             .ok_or(ArchiveError::Missing(span))?;
-        let run = run.within(Span::window_of(run.last));
+        let run = run.within(Span::volume_of(run.last));
         let mut bytes = match offset {
-            None => segment::beginning(&self.head(run)?),
+            None => segment::beginning(&self.preface(run)?),
             Some(_) if run == span => Vec::new(),
             Some(_) => return Err(ArchiveError::Missing(span)),
         };
@@ -363,10 +339,9 @@ impl Past {
             return Ok(last);
         }
         let from_store = || {
-            let head =
-                Head::stored(Span { first: epoch, last: epoch }, &self.reader(), &self.trust)?;
-            // Verify the body against the commitments in the epoch's header.
-            Expected::of(&head, epoch)?.verify(Body::stored(Epoch(epoch), &self.reader())?).ok()
+            let preface =
+                Preface::stored(Span { first: epoch, last: epoch }, &self.reader(), &self.trust)?;
+            Expected::of(&preface, epoch)?.verify(Body::stored(Epoch(epoch), &self.reader())?).ok()
         };
         let decided = Arc::new(match self.trust.last.map_or_else(from_store, |_| None) {
             Some(decided) => decided,

@@ -1,17 +1,15 @@
 //! The bounded queue through which clients' payments reach the core thread. It verifies their
 //! signatures on the way, and reports back whether the core has accepted each payment.
 //!
-//! A *call* is one client request with one or more payments. Calls are verified in groups
-//! ([`batcher`](crate::batcher)), and the valid payments of a group go to the core together. Peers'
-//! messages are verified elsewhere ([`ingress`](crate::ingress)), so clients and peers do not wait
-//! for each other.
+//! Clients' calls are verified in groups ([`batcher`](crate::batcher)), and the valid payments of a
+//! group go to the core together.
 //!
 //! A payment holds one of [`WAITING_MAX`] permits from its submission until the core answers. If
 //! verification or the core is stuck, further clients are refused, so memory does not grow.
 //!
 //! A few busy payers could fill the core's mempool and lock everybody else out. So the mempool has
-//! some extra space, the *reserve*. Only a call with a single payment can use the reserve, and only
-//! if its payer has submitted nothing for [`WAITED_S`] seconds.
+//! some extra space, the [`RESERVE`]. Only a call with a single payment can use the reserve, and
+//! only if its payer has submitted nothing for [`WAITED_S`] seconds.
 
 use crate::batcher::Batcher;
 use crate::watches::{SubmitError, Ticket};
@@ -33,14 +31,13 @@ pub const WAITING_MAX: usize = 16_384;
 /// Maximum number of payments per call.
 pub const CHECKED_MAX: usize = 1 << INDEX_BITS;
 
-/// The core identifies each payment that it answers by a *token*. This many low bits of a token
-/// hold the payment's index within its call, and the other bits hold the call's number.
+/// The core identifies each payment that it answers by a token. This many low bits of a token hold
+/// the payment's index within its call, and the other bits hold the call's number.
 const INDEX_BITS: u32 = 10;
 
 /// How long a payer must have been idle before it can use the mempool's reserve, in seconds.
 pub const WAITED_S: u64 = 2;
 
-/// Number of hash buckets in [`Payers`].
 const PAYER_BUCKETS: usize = 1 << 16;
 
 /// Tracks which payers have paid recently. Payers whose addresses hash to the same bucket count as
@@ -66,7 +63,6 @@ impl Payers {
         self.buckets.get(usize::try_from(self.hasher.hash_one(payer)).ok()? % PAYER_BUCKETS)
     }
 
-    /// Records that these payers have just submitted validly signed payments.
     fn record(&self, payers: impl Iterator<Item = Address>) {
         let from = self.start.elapsed().as_secs().saturating_add(WAITED_S);
         payers
@@ -74,40 +70,32 @@ impl Payers {
             .for_each(|bucket| bucket.store(from, Ordering::Relaxed));
     }
 
-    /// Returns whether `payer` has been idle for long enough to use the mempool's reserve.
     fn has_waited(&self, payer: &Address) -> bool {
         self.bucket(payer)
             .is_some_and(|bucket| bucket.load(Ordering::Relaxed) <= self.start.elapsed().as_secs())
     }
 }
 
-/// Counts payments on their way to the core.
 #[derive(Debug, Default)]
 struct Gauge {
-    /// The number of payments that are submitted but not answered.
     waiting: AtomicUsize,
-    /// The free space in the core's mempool, as last reported.
     room: AtomicUsize,
 }
 
 impl Gauge {
-    /// Returns the current limit on the number of payments on their way to the core.
     fn room(&self) -> usize {
         self.room.load(Ordering::Relaxed).min(WAITING_MAX)
     }
 
-    /// Returns how many more payments can be accepted now.
     fn free(&self) -> usize {
         self.room().saturating_sub(self.waiting.load(Ordering::Relaxed))
     }
 }
 
-/// The handle through which the core reports the free space in its mempool.
 #[derive(Debug)]
 pub(crate) struct Room(Arc<Gauge>);
 
 impl Room {
-    /// Reports how many more payments the core's mempool can take.
     pub(crate) fn set(&self, payments: usize) {
         self.0.room.store(payments, Ordering::Relaxed);
     }
@@ -126,7 +114,6 @@ impl Drop for Permits {
     }
 }
 
-/// A client's call.
 #[derive(Debug)]
 struct Call {
     payments: Vec<Submission>,
@@ -137,20 +124,15 @@ struct Call {
 /// together.
 #[derive(Debug)]
 pub struct Answers {
-    /// For each payment, its stage (such as received or final) or why it was refused. `None` while
-    /// the result is pending.
+    /// For each payment, its stage (such as received or final) or why it was refused.
     outcomes: Vec<Option<Result<Stage, SubmitError>>>,
-    /// The number of pending results.
     missing: usize,
-    /// The handle through which the results reach the waiting client.
     ticket: Ticket,
     permits: Permits,
-    /// When the call was submitted.
     arrived: Instant,
 }
 
 impl Answers {
-    /// Records the result of the payment at `index`. Returns whether the call is complete.
     fn record(&mut self, index: usize, outcome: Result<Stage, SubmitError>) -> bool {
         if let Some(entry @ None) = self.outcomes.get_mut(index) {
             *entry = Some(outcome);
@@ -159,10 +141,8 @@ impl Answers {
         self.missing == 0
     }
 
-    /// Releases the call's permits and delivers the results to the waiting client.
     fn send(self) {
         drop(self.permits);
-        // These are the payments' initial stages, which `core_stage` converts to the RPC's type.
         self.ticket.start(
             self.outcomes.into_iter().flatten().map(|outcome| Ok(core_stage(outcome?).into())),
         );
@@ -209,8 +189,6 @@ impl<J: Send + 'static> Payments<J> {
         Ok(Payments { calls, gauge, payers })
     }
 
-    /// Queues as many payments as there are permits for, in order, and refuses the rest as busy.
-    /// The client receives the results through `ticket`.
     pub(super) fn submit(&self, mut payments: Vec<Submission>, ticket: Ticket) {
         let has_waited =
             matches!(&payments[..], [only] if self.payers.has_waited(&only.slot().payer));
@@ -229,7 +207,6 @@ impl<J: Send + 'static> Payments<J> {
         }
     }
 
-    /// Returns the handle through which the core reports the free space in its mempool.
     pub(crate) fn room(&self) -> Room {
         Room(self.gauge.clone())
     }
@@ -265,8 +242,6 @@ impl<J: Send + 'static> Payments<J> {
     }
 }
 
-/// Verifies the signatures of all calls together, and returns the calls with their valid payments.
-/// A call without any valid payment is answered at once and left out.
 fn check(gate: &Gate, calls: Vec<Call>) -> Vec<Checked> {
     let mut all = Vec::new();
     let mut open = Vec::new();
@@ -299,7 +274,6 @@ impl Checked {
         self.payments.iter().map(|(_, payment)| payment.slot().payer)
     }
 
-    /// Refuses all payments that have no result yet, and answers the client.
     pub(crate) fn refuse(mut self, refusal: &SubmitError) {
         for (index, _) in &self.payments {
             self.answers.record(*index, Err(refusal.clone()));
@@ -311,14 +285,11 @@ impl Checked {
 /// The calls that the core is working on. If they are dropped, their waiting clients get an error.
 #[derive(Debug, Default)]
 pub(crate) struct Replies {
-    /// The results so far, by call number.
     open: HashMap<u64, Answers>,
-    /// The number of the next call.
     next: u64,
 }
 
 impl Replies {
-    /// Registers a call, and returns its payments, each with the token to pass to [`Self::answer`].
     pub(crate) fn open(
         &mut self,
         call: Checked,
@@ -332,8 +303,7 @@ impl Replies {
         call.payments.into_iter().map(move |(index, payment)| (token(index), payment))
     }
 
-    /// Records the core's answer for a token, and replies to the client once the call is complete.
-    /// Returns the time at which the call arrived.
+    /// Records the core's answer for a token, and returns the time at which the call arrived.
     pub(crate) fn answer(&mut self, token: u64, outcome: Result<Stage, Reject>) -> Option<Instant> {
         let number = token >> INDEX_BITS;
         let index = usize::try_from(token & ((1 << INDEX_BITS) - 1)).unwrap_or_default();

@@ -1,27 +1,13 @@
 //! How a node joins its network: it discovers the other replicas and authenticates them.
 //!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`peer_book`] | maps peers to replicas |
-//! | [`faults`] | bans replicas that send invalid messages |
-//! | [`handshake`] | authenticates each connection |
-//! | [`identity`] | the file with a node's libp2p key, which `smt-node init` creates |
-//! | [`record`], [`records`] | signed address records, and the newest one of each replica |
-//! | [`discovery`] | requests address records (`schedule` decides when) and dials the addresses (`claims` decides which) |
-//! | [`visits`] | connects to distant shards while they are needed |
-//! | [`names`] | resolves host names |
-//! | [`forwarded`] | the format of calls between replicas |
-//! | `view` | what all replicas of a process know about their network |
-//!
-//! A replica has two keys. Its *identity* is the libp2p key, which determines its peer id and
-//! authenticates its connections. Its *consensus key* is the key of its seat in the committee.
+//! A replica has two keys. Its [identity](identity::Identity) authenticates its connections. Its
+//! consensus key is the key of its seat in the committee.
 //!
 //! A peer proves that it is a replica in the handshake, by signing both peer ids and a fresh nonce
-//! with its consensus key. The address book, the file that lists the replicas at genesis, only
-//! tells where to dial. So a replica can change its identity at any time, and a stolen identity is
-//! not enough to act as a replica.
+//! with its consensus key. The address book only tells where to dial. So a replica can change its
+//! identity at any time, and a stolen identity is not enough to act as a replica.
 
-mod claims;
+mod advertised;
 pub mod discovery;
 pub mod faults;
 pub mod forwarded;

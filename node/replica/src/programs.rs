@@ -1,5 +1,5 @@
 //! The threads that run the programs of shared objects ([`smt_consensus::executor`]), so that the
-//! core thread never has to. The core sends them *jobs*, each with a range of final log entries.
+//! core thread never has to.
 //!
 //! Programs usually run at a low priority, like the threads that serve clients, so that payments go
 //! first on a busy machine. But a replica that is behind must run programs faster than the rest of
@@ -23,22 +23,15 @@ use std::time::Instant;
 /// queued.
 const WAITING_MAX: usize = 16;
 
-/// The core's handle to the programs threads. When it is dropped, the threads finish their jobs and
-/// exit.
+/// The core's handle to the threads. When it is dropped, they finish their jobs and exit.
 pub(crate) struct Programs<J = executor::Job> {
-    /// The queue of the low-priority thread.
     usual: SyncSender<J>,
-    /// The queue of the normal-priority thread.
     urgent: SyncSender<J>,
 }
 
 impl Programs {
-    /// Starts the threads. They run each job, record its statistics in `gauges` and `recent`, and
-    /// pass its results to `send_to_core`, which returns `false` if the core has exited. A panic in
-    /// a job is reported to the core, and stops the replica.
-    ///
-    /// # Errors
-    /// A thread cannot be started.
+    /// Starts the threads, which pass each job's results to `send_to_core`. That returns `false` if
+    /// the core has exited. A panic in a job is reported to the core, and stops the replica.
     pub(crate) fn start(
         node: NodeId,
         gauges: Arc<Gauges>,
@@ -52,7 +45,6 @@ impl Programs {
         Programs::spawn(&format!("programs {node}"), move |job: executor::Job| {
             let begin = Instant::now();
             let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
-            // Add up the gas that the items of all entries have used.
             let used = outcome
                 .iter()
                 .flat_map(executor::Results::entries)
@@ -75,8 +67,8 @@ impl Programs {
 }
 
 impl<J: Send + 'static> Programs<J> {
-    /// Spawns a low-priority and a normal-priority thread that call `work` on their jobs. Only one
-    /// of the two threads works at a time. A thread exits when `work` returns `false`.
+    /// Spawns a thread for each priority. Only one of the two works at a time, and each exits when
+    /// `work` returns `false`.
     fn spawn(name: &str, work: impl FnMut(J) -> bool + Send + 'static) -> std::io::Result<Self> {
         let work = Arc::new(Mutex::new(work));
         let thread = |set_priority: fn()| {
@@ -95,8 +87,8 @@ impl<J: Send + 'static> Programs<J> {
         Ok(Programs { usual: thread(lower_priority)?, urgent: thread(|| ())? })
     }
 
-    /// Queues a job. `behind` is the number of epochs by which the replica lags its shard, and any
-    /// lag selects the higher priority. The results reach the core as [`Job::Ran`].
+    /// `behind` is the number of epochs by which the replica lags its shard, and any lag selects
+    /// the higher priority.
     pub(crate) fn run(&self, job: J, behind: u64) {
         let thread = if behind == 0 { &self.usual } else { &self.urgent };
         // The send does not fail in practice, because the threads outlive the core.
@@ -104,7 +96,6 @@ impl<J: Send + 'static> Programs<J> {
     }
 }
 
-/// Describes a panic during `job`, as the reason why the replica stops.
 fn describe_panic(job: &executor::Job, panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic
         .downcast_ref::<String>()

@@ -28,7 +28,7 @@ impl Recent {
         self.payments.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Locks the recent operations. The programs thread needs this lock too.
+    /// Locks the recent operations.
     pub fn operations(&self) -> MutexGuard<'_, RecentOperations> {
         self.operations.lock().unwrap_or_else(PoisonError::into_inner)
     }

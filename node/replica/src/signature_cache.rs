@@ -18,7 +18,6 @@ const CAPACITY: usize = 1 << 18;
 /// parts would cost more per signature.
 const PART_MIN: usize = 384;
 
-/// An ed25519 signature to verify, with its public key and the signed digest.
 type Item = (PublicKey, Digest, Signature);
 
 /// A signature scheme. Each has its own hash key, so that their fingerprints cannot be confused.
@@ -29,11 +28,10 @@ enum Scheme {
 }
 
 /// A signature checker that remembers valid signatures, so that the inner checker `C` need not
-/// verify them again. It stores a *fingerprint* of each valid signature: a 128-bit hash, under a
-/// secret key, of the public key, the digest and the signature.
+/// verify them again. It stores a fingerprint of each: a 128-bit hash, under a secret key, of the
+/// public key, the digest and the signature.
 pub(crate) struct SignatureCache<C> {
     inner: C,
-    /// The secret hash keys, one for each signature scheme.
     keys: [[u8; 32]; 2],
     /// A direct-mapped table with the newest fingerprint at each index, or 0 in an empty entry.
     valid: Mutex<Box<[u128]>>,
@@ -46,7 +44,6 @@ impl<C: Checker> SignatureCache<C> {
         SignatureCache { inner, keys, valid: Mutex::new(vec![0; CAPACITY].into_boxed_slice()) }
     }
 
-    /// Computes the fingerprint of a public key, a signed digest and a signature.
     fn fingerprint(
         &self,
         scheme: Scheme,
@@ -66,13 +63,10 @@ impl<C: Checker> SignatureCache<C> {
             .map_or(1, |fingerprint| u128::from_le_bytes(*fingerprint).max(1))
     }
 
-    /// Locks the table of fingerprints.
     fn known(&self) -> MutexGuard<'_, Box<[u128]>> {
         self.valid.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns whether the signature with this fingerprint is valid. On a cache miss, it calls
-    /// `check` without holding the lock, and caches a positive result.
     fn check_cached(&self, fingerprint: u128, check: impl FnOnce() -> bool) -> bool {
         if contains(&self.known(), fingerprint) {
             return true;
@@ -84,8 +78,6 @@ impl<C: Checker> SignatureCache<C> {
         is_valid
     }
 
-    /// Verifies an ed25519 signature with `check` unless it is cached. `check` is `C::check` or
-    /// `C::check_member`.
     fn ed25519(
         &self,
         check: fn(&C, &PublicKey, &Digest, &Signature) -> bool,
@@ -96,8 +88,6 @@ impl<C: Checker> SignatureCache<C> {
         self.check_cached(fingerprint, || check(&self.inner, key, digest, signature))
     }
 
-    /// Returns the validity of each item. Uncached signatures are verified with `check`, in
-    /// parallel if there are many, and the valid ones are added to the cache.
     fn check_new(&self, items: &[Item], check: impl Fn(&[Item]) -> Vec<bool> + Sync) -> Vec<bool> {
         let fingerprint = |(key, digest, signature): &Item| {
             self.fingerprint(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0)
@@ -138,7 +128,6 @@ fn contains(known: &[u128], fingerprint: u128) -> bool {
     cache_index(fingerprint).and_then(|at| known.get(at)) == Some(&fingerprint)
 }
 
-/// Stores a fingerprint in the table, evicting the one that was at its index.
 fn insert(known: &mut [u128], fingerprint: u128) {
     if let Some(entry) = cache_index(fingerprint).and_then(|at| known.get_mut(at)) {
         *entry = fingerprint;
@@ -150,27 +139,24 @@ impl<C: Checker> Checker for SignatureCache<C> {
         self.ed25519(C::check, (key, digest, signature))
     }
 
-    /// Verifies a committee member's ed25519 signature, unless it is cached.
     fn check_member(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool {
         self.ed25519(C::check_member, (key, digest, signature))
     }
 
-    /// Verifies a BabyJubJub signature, unless it is cached.
     fn check_jub(&self, key: &JubPublicKey, message: &Field, signature: &JubSignature) -> bool {
         let fingerprint =
             self.fingerprint(Scheme::BabyJubJub, key.as_bytes(), message.as_bytes(), &signature.0);
         self.check_cached(fingerprint, || self.inner.check_jub(key, message, signature))
     }
 
-    /// Returns whether all signatures are valid. The inner checker gives one verdict for a whole
-    /// group, so none of a group's signatures is cached if any of them is invalid.
+    /// The inner checker gives one result for a whole group, so none of a group's signatures is
+    /// cached if any of them is invalid.
     fn check_all(&self, items: &[Item]) -> bool {
         self.check_new(items, |new| vec![self.inner.check_all(new); new.len()])
             .iter()
             .all(|valid| *valid)
     }
 
-    /// Returns the validity of each signature, in order.
     fn check_each(&self, items: &[Item]) -> Vec<bool> {
         self.check_new(items, |new| self.inner.check_each(new))
     }

@@ -5,26 +5,21 @@ use smt_base::process::thread_cpu_time;
 use smt_types::message::NodeId;
 use std::time::{Duration, Instant};
 
-/// A step that takes this long is slow.
 const SLOW: Duration = Duration::from_millis(100);
 
 /// The shortest time between two lines of the log, because all steps can be slow under overload.
 const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
-/// A part of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
     /// The time by which the thread has woken later than it asked for.
     Waking,
-    /// The state machine handles the jobs and the timers.
     Jobs,
     /// The store writes the results, after any commit of another thread.
     Commit,
-    /// Messages, replies and events are passed on.
     Sending,
     /// The index thread takes its rows, which blocks while its queue is full.
     Index,
-    /// Queries of other threads are answered.
     Queries,
 }
 
@@ -33,7 +28,6 @@ pub(crate) enum Phase {
 pub(crate) struct Stopwatch {
     took: Duration,
     longest: (Phase, Duration),
-    /// When the current phase began.
     since: Instant,
     cpu_before: Duration,
 }
@@ -51,7 +45,6 @@ impl Stopwatch {
         }
     }
 
-    /// Counts the time since the previous phase ended towards `phase`.
     pub(crate) fn end(&mut self, phase: Phase) {
         let began = std::mem::replace(&mut self.since, Instant::now());
         let time = self.since.saturating_duration_since(began);
@@ -73,14 +66,12 @@ impl Stopwatch {
     }
 }
 
-/// Logs the slow steps of one replica.
 #[derive(Debug, Default)]
 pub(crate) struct SlowSteps {
     logged_at: Option<Instant>,
 }
 
 impl SlowSteps {
-    /// Logs `step` if it was slow, unless another was logged recently.
     pub(crate) fn report(&mut self, node: NodeId, step: &Stopwatch) {
         if step.took < SLOW || self.logged_at.is_some_and(|at| at.elapsed() < LOG_INTERVAL) {
             return;

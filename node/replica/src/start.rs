@@ -2,9 +2,8 @@
 //! state machine from it, without using the network. `start` then starts the libp2p swarm, the core
 //! thread and the background tasks.
 //!
-//! A new store is normally filled from the genesis. The exception is a *restarted network*, whose
-//! genesis continues a network that has stopped. There, each shard begins with a *start state*, a
-//! file with what was carried over from the old network.
+//! A network that continues a stopped one fills a new store from the shard's start state, a file
+//! with what was carried over, and not from the genesis.
 
 use crate::archiver::{self, ArchiveSettings};
 use crate::batcher::Batcher;
@@ -53,10 +52,8 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use tokio::sync::mpsc;
 
-/// Maximum number of waiting inputs for the core.
 const JOBS_MAX: usize = 1024;
 
-/// Maximum number of unread connection events.
 const CONTACTS_MAX: usize = 256;
 
 /// Why a replica cannot start.
@@ -191,7 +188,6 @@ pub struct Opened {
     from: StartReplica,
     store: Arc<Store>,
     replica: Replica<ShardLedger>,
-    /// The readers for past epochs in the store and the archive.
     past: Arc<Past>,
     lineage: Lineage,
 }
@@ -251,7 +247,6 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     }
     let store = Arc::new(Store::open(&from.dir, context, &identity).map_err(store_error)?);
     let mut disk = Disk::new(store.clone());
-    // Add the stored hand-overs. If they have given the seat to the replacement keys, use those.
     from.roster.restore(&disk);
     let newest = from.roster.newest(node.shard).ok_or(StartError::NoSuchReplica(node))?;
     if let Some(next) = from.next_secrets.take_if(|next| newest.seats(node.replica, &next.key())) {
@@ -277,7 +272,6 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     readable(&disk)?;
     let mut ledger = match opened {
         Ok(ledger) => ledger,
-        // The store is new.
         Err(smt_ledger::LedgerError::Empty) => {
             let ledger = match start_state(&from)? {
                 Some(ledger) => ledger,
@@ -378,7 +372,6 @@ fn start_accounts(from: &StartReplica, ledger: &ShardLedger) -> Option<CutAccoun
     }
 }
 
-/// Creates the reader for past epochs, and opens the archive's folder if the node has an archive.
 fn open_past(
     from: &StartReplica,
     network: &ArchivedNetwork,
@@ -389,11 +382,9 @@ fn open_past(
     let past = Past::open(store, network, from.node.shard, archive.map(|it| it.dir.as_path()))?;
     let Some((folder, archive)) = past.folder.as_ref().zip(archive) else { return Ok(past) };
     let listing = folder.listing();
-    // `start` is the first epoch that the archive keeps, so up to 1 nothing has been pruned.
     if listing.start <= 1 && listing.checkpoints.is_empty() {
-        // The archive proves balances starting from a *checkpoint*, a copy of all balances at one
-        // epoch. Save the start state as the checkpoint of epoch 0, or no balance could be proven
-        // before the first regular checkpoint.
+        // Save the start state as the checkpoint of epoch 0, or the archive could prove no balance
+        // before its first regular checkpoint.
         if let Some(start) = start_accounts(from, ledger) {
             Balances::save_start(folder, &start.accounts)?;
         }
@@ -470,14 +461,12 @@ pub async fn start(
         newest: from.wire_version_max,
         ..peers::tag(from.network.id, from.genesis_hash)
     };
-    // Subscribe to the gossip topic of each triangle that contains our shard.
     let above = (0..node.shard.level()).filter_map(|level| node.shard.prefix(level));
     let topics: Vec<String> = above.map(|triangle| hierarchy::topic(&triangle)).collect();
     let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
     let is_follower = node.is_follower();
     // Peers outside the committees take no part in gossip.
     let topics = topics.get(..if is_follower { 0 } else { topics.len() }).unwrap_or_default();
-    // Begin with the defaults for a single machine, and then set the real address.
     let mut config = SwarmConfig::loopback(keypair, network, Arc::new(authenticator), topics);
     config.listen = from.listen.clone();
     config.loopback = from.loopback;
@@ -491,7 +480,6 @@ pub async fn start(
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(StartError::Random)?;
     let checker = SignatureCache::new(CachedChecker::default(), secret);
-    // The gate verifies peers' messages and clients' requests before they reach the core.
     let gate = Gate::new(node, from.network.clone(), Arc::new(checker))
         .ok_or(StartError::NoSuchReplica(node))?;
     let gate = gate.sharing(from.roster.clone());
@@ -523,12 +511,10 @@ pub async fn start(
     };
     let status = Arc::new(Mutex::new(status));
     let gauges = Arc::new(Gauges::start());
-    // Record a first heartbeat on behalf of the core thread.
     gauges.beat(from.clock.now(), &replica);
     let (objects, live_objects) =
         tokio::sync::watch::channel(replica.ledger().live_objects().clone());
-    // Start the queues that verify clients' payments and operations. `hold_max` is the capacity of
-    // the mempool.
+    // `hold_max` is the capacity of the mempool.
     let payments =
         Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
             .map_err(|source| StartError::Thread { node, source })?;
@@ -538,7 +524,6 @@ pub async fn start(
         .map_err(|source| StartError::Thread { node, source })?;
     let (hierarchy_inbox, to_fold) =
         fair::channel(hierarchy::WAITING_MAX, hierarchy::WAITING_BYTES_MAX);
-    // This channel names the replicas to ask for hand-overs. The next closes when the core exits.
     // Each replica waits in this queue at most once.
     let (ahead, to_ask) = fair::channel(1, 1);
     let (alive, ended) = tokio::sync::watch::channel(());
@@ -628,8 +613,7 @@ pub async fn start(
         .name(format!("core {node}"))
         .spawn(move || core.run())
         .map_err(|source| StartError::Thread { node, source })?;
-    // The first task requests hand-overs from each peer that connects. Subscribe before the ingress
-    // task starts, so that no connection event is missed.
+    // Subscribe before the ingress task starts, so that no connection event is missed.
     let contacts = handle.contacts();
     let mut tasks = vec![tokio::spawn(
         HandOvers {
@@ -640,7 +624,6 @@ pub async fn start(
         }
         .run(),
     )];
-    // This task looks after the temporary connections to distant shards.
     tasks.push(tokio::spawn(handle.visits.clone().run()));
     let answerer = answer(&handle);
     tokio::spawn(ingress::run(
@@ -653,11 +636,9 @@ pub async fn start(
     ));
     if is_follower {
         tokio::spawn(
-            // This task sends the core's queries to replicas.
             Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks }.run(),
         );
     }
-    // The stream fetches decided cuts while this node is a follower or is behind.
     let (clock, epoch_us) = (from.clock, from.params.epoch_us);
     tasks.push(tokio::spawn(
         Stream { handle: handle.clone(), peer_book: from.peer_book.clone(), clock, epoch_us }.run(),
@@ -673,7 +654,6 @@ pub async fn start(
             HierarchyTask { handle, peer_book, hierarchy, clock, inbox: to_fold }.run(),
         ));
     }
-    // This task fetches a whole state if the replica is too far behind to catch up cut by cut.
     let fetch = Fetch {
         handle: handle.clone(),
         peer_book: from.peer_book,

@@ -1,10 +1,10 @@
 //! The stream of decided cuts, by which a follower keeps up with its shard and a lagging replica
-//! catches up. This file has both sides: `Stream` requests cuts from one replica, its *source*, and
+//! catches up. This file has both sides: `Stream` requests cuts from one replica, its source, and
 //! `answer` builds the source's reply.
 //!
 //! A cut is sent as a list of protocol messages: its decision, everything needed to execute it, and
-//! its header. A request names a *position*, which is an epoch and the number of that cut's
-//! messages to skip. The answer has as many cuts as fit, and can end in the middle of a cut.
+//! its header. A request names a [`Position`], and the answer has as many cuts as fit. It can end
+//! in the middle of a cut.
 //!
 //! A source that has nothing new holds the request open (long polling). The requester sends its
 //! next request before it executes an answer, so downloading and executing overlap.
@@ -35,7 +35,6 @@ pub const HOLD: Duration = Duration::from_secs(1);
 /// No further message is added to an answer once it has this many bytes.
 const ANSWER_BYTES: usize = 2 << 20;
 
-/// Maximum number of cuts in an answer.
 const CUTS_MAX: usize = 64;
 
 /// The time limit for an answer, and for executing a cut whose messages have all arrived.
@@ -45,7 +44,6 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// small, so a source that takes much longer than `HOLD` has probably hung.
 const FRESH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The interval between checks whether the stream is needed, and the pause after a useless answer.
 const IDLE_PAUSE: Duration = Duration::from_millis(100);
 
 /// The interval between checks whether a cut has been executed. The stream also waits this long
@@ -73,7 +71,7 @@ pub fn answer(
 ) -> Answer {
     let (mut parts, mut bytes, mut skip) = (Vec::new(), 0usize, skip);
     for epoch in (first.0..=decided.0).map(Epoch).take(CUTS_MAX) {
-        // Read the cut's messages. Stop at a cut that this replica has pruned or never executed.
+        // Stop at a cut that this replica has pruned or never executed.
         let Some(mut all) = follow::cut(reader, here, epoch, skip as usize).map(Iterator::peekable)
         else {
             break;
@@ -109,26 +107,20 @@ fn position_after(from: Position, parts: &[CutPart]) -> Position {
     })
 }
 
-/// A request in flight.
 struct Request {
     source: (NodeId, PeerId),
     from: Position,
-    /// The task that waits for the answer. It returns `None` if the request fails.
     answer: JoinHandle<Option<Answer>>,
 }
 
-/// The task that fetches cuts and feeds them to the core.
 pub(crate) struct Stream {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) clock: Clock,
-    /// The length of an epoch, in microseconds.
     pub(crate) epoch_us: u64,
 }
 
 impl Stream {
-    /// Streams cuts whenever they are needed, trying the shard's connected replicas in turn as the
-    /// source. Runs until the task is aborted.
     pub(crate) async fn run(self) {
         let (mut source, mut position) = (self.handle.node(), None);
         loop {
@@ -155,8 +147,6 @@ impl Stream {
         }
     }
 
-    /// Returns whether the stream should run, which it should on a follower or a lagging replica.
-    /// It does not run while the node downloads a whole state, or is paused for lack of disk space.
     fn is_needed(&self) -> bool {
         let status = self.handle.status();
         // `syncing` alone is also set at startup, while the node only asks how far its shard is.
@@ -166,13 +156,10 @@ impl Stream {
             && (self.handle.node().is_follower() || self.handle.pulse().behind >= BEHIND_MIN)
     }
 
-    /// Returns this node's newest decided epoch.
     fn decided(&self) -> u64 {
         self.handle.status().epoch
     }
 
-    /// Returns the connected replica of the shard that follows `last` in seat order, wrapping
-    /// around.
     fn replica_after(&self, last: NodeId) -> Option<(NodeId, PeerId)> {
         let mut replicas = self.peer_book.among(self.handle.swarm().connected());
         replicas.retain(|node, _| node.shard == last.shard);
@@ -183,12 +170,11 @@ impl Stream {
             .map(|(node, peer)| (*node, *peer))
     }
 
-    /// Sends `source` a request for the cuts from position `from` on. The request runs in its own
-    /// task, so that the caller can execute the previous answer meanwhile.
+    /// The request runs in its own task, so that the caller can execute the previous answer
+    /// meanwhile.
     fn request(&self, source: (NodeId, PeerId), from: Position, limit: Duration) -> Request {
         let swarm = self.handle.swarm().clone();
         let answer = tokio::spawn(async move {
-            // If too many requests to the source are in flight, wait up to `IDLE_PAUSE` for room.
             let answer = swarm
                 .request_when_free(source.1, Ask::Cuts(from).encode(), IDLE_PAUSE, limit)
                 .await;
@@ -235,8 +221,7 @@ impl Stream {
         }
     }
 
-    /// Returns whether our newest cut is as recent as can be expected in a healthy shard. Both its
-    /// timestamp and its execution here must be at most two epochs plus one second old. For the
+    /// Returns whether our newest cut is as recent as can be expected in a healthy shard. For the
     /// timestamp, our clock is corrected by its offset from the peers' clocks.
     fn is_fresh(&self) -> bool {
         let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
@@ -285,7 +270,6 @@ impl Stream {
         Some(())
     }
 
-    /// Waits until the core has executed the cut of `epoch`. Returns `None` after `TIMEOUT`.
     async fn until_executed(&self, epoch: u64) -> Option<()> {
         let began = Instant::now();
         loop {
@@ -312,8 +296,6 @@ impl Stream {
         while messages.peek().is_some() {
             let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
             let (taken, checked) = ingress::check_all(&self.handle, group).await?;
-            // `Refused` marks an invalid message, which counts towards a ban of the source, and
-            // `Handed` a valid one.
             if taken.contains(&Taken::Refused) {
                 ingress::blame(&self.handle, &self.peer_book, node, peer);
             }

@@ -1,24 +1,14 @@
 //! State sync: a replica that is new or was offline for long fetches the state of a later cut and
 //! continues from there.
 //!
-//! | module | does |
-//! | --- | --- |
-//! | [`wire`] | requests and answers |
-//! | [`lease`] | decides how long a replica keeps serving the state of one cut |
-//! | [`serve`] | serves the state of one cut while later ones are executed |
-//! | [`plan`] | decides what to request from which replica, without any I/O |
-//! | [`file`](mod@file) | the file format of snapshots |
-//! | [`state`] | reads a complete file, and writes its state to a store |
-//! | [`search`] | fetches a state into a file |
-//!
 //! The data can come from any peer, because it is verified against a certified header before it is
 //! kept ([`smt_ledger::snapshot`]). Afterwards the replica fetches the later cuts, as it would
 //! after a short absence. A snapshot never includes votes, so the replica also checks with its
 //! peers whether it is safe to vote.
 //!
-//! The state is fetched in *chunks*, which are requested by their position in the trie's key space.
-//! A chunk's Merkle path also proves which neighbouring parts of the trie are empty. So a peer
-//! cannot leave anything out, and its first false answer is detected.
+//! The state is fetched in [chunks](smt_ledger::snapshot::StateChunk), which are requested by their
+//! position in the trie's key space. A chunk's Merkle path also proves which neighbouring parts of
+//! the trie are empty. So a peer cannot leave anything out, and its first false answer is detected.
 //!
 //! The state is downloaded into a file first, because it can be too large for one atomic write. It
 //! is then copied into the existing store, because a new store would lack the replica's votes.

@@ -1,6 +1,4 @@
-//! Lets a client's RPC call wait until its payments have reached a *stage*. A payment's stages are,
-//! in order: received, certified, final, snapshotted and credited. All calls that wait for payments
-//! get their outcomes through this module.
+//! Lets a client's RPC call wait until its payments have reached a [`Stage`].
 //!
 //! A client's call opens a [`Watch`] *before* it submits or looks up its payments, so it cannot
 //! miss a stage. The watch then learns each payment's initial stage through its [`Ticket`], and
@@ -76,18 +74,14 @@ pub struct Watches {
     watched: AtomicUsize,
 }
 
-/// The waiting calls, and an index from payments to calls.
 #[derive(Debug, Default)]
 struct Table {
-    /// Calls that are not answered yet, by number.
     calls: HashMap<u64, Call>,
     /// For each payment, the calls that watch it, each with the payment's index in that call.
     watchers: HashMap<PaymentId, Vec<(u64, usize)>>,
-    /// The number of the call that was opened last.
     next: u64,
 }
 
-/// A client's call that is waiting for its payments.
 #[derive(Debug)]
 struct Call {
     wanted: Stage,
@@ -95,7 +89,6 @@ struct Call {
     /// The number of payments that the call still waits for, or `None` until its ticket has been
     /// used.
     open: Option<usize>,
-    /// Whether the call's deadline has passed.
     is_late: bool,
     reply: oneshot::Sender<Vec<Progress>>,
 }
@@ -113,7 +106,6 @@ fn update(calls: &mut HashMap<u64, Call>, number: u64, change: impl FnOnce(&mut 
     if call.open.is_some_and(|open| open == 0 || call.is_late)
         && let Some(call) = calls.remove(&number)
     {
-        // The client may be gone.
         drop(call.reply.send(call.payments));
     }
 }
@@ -162,16 +154,12 @@ impl Watches {
         });
     }
 
-    /// Records that the replica has abandoned a payment.
     pub(crate) fn gave_up(&self, id: PaymentId, reject: &Reject) {
         self.record([(id, reject)].into_iter(), |before, reject| {
             Err(Failure::GaveUp(before.stage, reject.clone()))
         });
     }
 
-    /// Applies each payment's event to all calls that are still waiting for that payment, and
-    /// answers the calls that are then complete. `step` computes the payment's new progress from
-    /// its previous stage and the event.
     fn record<T: Copy>(
         &self,
         events: impl Iterator<Item = (PaymentId, T)>,
@@ -196,7 +184,6 @@ impl Watches {
         });
     }
 
-    /// Runs `change` on the locked table, and then updates the lock-free count `watched`.
     fn with_table<T>(&self, change: impl FnOnce(&mut Table) -> T) -> T {
         let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
         let result = change(&mut table);
@@ -209,7 +196,6 @@ impl Watches {
 #[derive(Debug)]
 pub struct Watch {
     watches: Arc<Watches>,
-    /// The call's key in the table.
     number: u64,
     ids: Vec<PaymentId>,
     answer: oneshot::Receiver<Vec<Progress>>,
@@ -230,7 +216,6 @@ impl Watch {
 }
 
 impl Drop for Watch {
-    /// Removes the call, and its entries in the index of watched payments.
     fn drop(&mut self) {
         self.watches.with_table(|table| {
             table.calls.remove(&self.number);
@@ -252,7 +237,6 @@ impl Drop for Watch {
 pub struct Ticket {
     /// The table of watches, or `None` once the ticket has been used.
     watches: Option<Arc<Watches>>,
-    /// The call's key in the table.
     number: u64,
 }
 

@@ -1,5 +1,4 @@
-//! Connects the HTTP endpoint to the node's services. The endpoint calls the `Backend` trait, and
-//! this module implements that trait by delegating to the router and the subscriptions.
+//! Connects the HTTP endpoint to the node's services, by implementing `Backend`.
 
 use crate::metrics::{self, Sample};
 use crate::peers::Peers;
@@ -12,17 +11,13 @@ use smt_api::traffic::TrafficSample;
 use smt_api::{EventSink, for_each_method, methods, schema};
 use std::sync::Arc;
 
-/// Everything that an endpoint serves.
 pub(crate) struct Services {
-    /// Routes each RPC method to the local service for it, or to another shard.
     pub(crate) router: Arc<Router>,
     pub(crate) subscriptions: Arc<Subscriptions>,
-    /// Serves the requests of other nodes.
     pub(crate) peers: Arc<Peers>,
 }
 
-/// Generates one `Backend` method for each RPC method in the table of `for_each_method!`. Each
-/// generated method passes its parameters to the router.
+/// Generates one `Backend` method for each RPC method in the table of `for_each_method!`.
 macro_rules! routed {
     (
         backend {
@@ -42,23 +37,18 @@ macro_rules! routed {
 impl Backend for Services {
     for_each_method!(routed);
 
-    /// Starts a subscription that sends its events to `sink`.
     async fn subscribe(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
         self.subscriptions.start(request, sink).await
     }
 
-    /// Returns the node's health, for health checks.
     fn health(&self) -> Health {
         self.router.status.health_inputs().health()
     }
 
-    /// Returns the network, node identity and time against which the endpoint checks logins.
     fn realm(&self) -> Realm {
         self.router.status.realm()
     }
 
-    /// Renders the text of `/metrics` from the endpoint's counters in `traffic`, the services'
-    /// counters and the replica's measurements.
     async fn metrics(&self, traffic: TrafficSample) -> String {
         let (received, refused) = self.router.gateway.tally.read();
         metrics::text(Sample {

@@ -1,13 +1,11 @@
-//! Enforces the endpoint's per-client limits. It charges each client for the memory that the node
-//! holds for it and for the CPU time that the node spends on it. No money is involved: in this
-//! module, a *payer* is the party whose limits some work counts against.
+//! Enforces the endpoint's per-client limits on memory and CPU time.
 //!
 //! Every limit applies to a client's IP address and to the [networks](client_networks) that contain
-//! the address, such as its IPv6 /48. A client that is exempt from these limits is called *free*.
+//! the address.
 //!
-//! Memory is reserved before it is used, from an allowance called a [`Share`]. CPU time is measured
-//! and charged to one of three [`Budget`]s, which refill at a steady rate. They are separate so
-//! that one kind of work cannot starve a client's other kinds:
+//! Memory is reserved before it is used, from a [`Share`]. CPU time is measured and charged to one
+//! of three [`Budget`]s, which refill at a steady rate. They are separate so that one kind of work
+//! cannot starve a client's other kinds:
 //!
 //! | budget | pays for | when it is overdrawn |
 //! | --- | --- | --- |
@@ -55,13 +53,11 @@ const NODE_CLIENTS: u32 = 4;
 /// calls. It is a keyed hash, so other nodes cannot recover the address from it.
 pub(crate) type Party = u64;
 
-/// Returns the opaque id of a network or a node.
 pub(crate) fn party(who: impl Hash) -> Party {
     static SECRET: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     SECRET.hash_one(who)
 }
 
-/// A kind of work that has its own limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Budget {
     Calls,
@@ -69,18 +65,15 @@ pub(crate) enum Budget {
     Subscriptions,
 }
 
-/// The limits and the usage of all clients of an endpoint.
 #[derive(Debug)]
 pub(crate) struct Clients {
     pub(crate) memory: Arc<Memory>,
     /// The rate limit of each `Budget`, or `None` if the operator has turned rate limiting off.
     budgets: Option<[RateLimit; 3]>,
-    /// The total CPU time charged to clients.
     charged: Stopwatch,
 }
 
 impl Clients {
-    /// Sets up the memory limit and the three budgets from the endpoint's configuration.
     pub(crate) fn new(config: &RpcConfig) -> Arc<Clients> {
         let limit = |per_s, burst_ms: u32| {
             RateLimit::new(UNIT.saturating_mul(per_s), Duration::from_millis(burst_ms.into()))
@@ -95,8 +88,8 @@ impl Clients {
         Arc::new(Clients { memory, budgets, charged: Stopwatch::default() })
     }
 
-    /// Returns the client at `ip`. Its memory is charged to the allowance `connection` and, unless
-    /// `is_free` is set, also to that of its address.
+    /// The client's memory is charged to `connection` and, unless `is_free` is set, also to its
+    /// address.
     pub(crate) fn client(
         self: &Arc<Self>,
         ip: IpAddr,
@@ -107,7 +100,6 @@ impl Clients {
         Client { ip, is_free, memory, all: self.clone() }
     }
 
-    /// Returns the CPU time that all clients together have been charged.
     pub(crate) fn charged(&self) -> Duration {
         self.charged.read()
     }
@@ -118,10 +110,9 @@ impl Clients {
 pub(crate) struct Client {
     pub(crate) ip: IpAddr,
     /// Whether the client is exempt from the limits by address. This holds for clients on this
-    /// machine and in `rpc.exempt`, so that load tests measure the node and not its limits. It does
-    /// not hold for local proxies.
+    /// machine (but not local proxies) and in `rpc.exempt`, so that load tests measure the node and
+    /// not its limits.
     pub(crate) is_free: bool,
-    /// The allowance from which this client's memory is reserved.
     pub(crate) memory: Share,
     all: Arc<Clients>,
 }
@@ -137,23 +128,19 @@ impl Client {
         Ok(())
     }
 
-    /// Returns a payer that charges work to this client's `budget`.
     pub(crate) fn paying(&self, budget: Budget) -> Payer {
         Payer::Client(self.clone(), budget)
     }
 
-    /// Returns the rate limit for `budget`, or `None` if this client is exempt or limits are off.
     fn limit(&self, budget: Budget) -> Option<&RateLimit> {
         self.all.budgets.as_ref().filter(|_| !self.is_free)?.get(budget as usize)
     }
 
-    /// Returns the time until `budget` is no longer overdrawn, or `None` if it is not overdrawn.
     fn overdraft(&self, budget: Budget) -> Option<Duration> {
         self.limit(budget)?.overdraft(self.ip, Instant::now())
     }
 
-    /// Returns the error `rate_limited`, with the time to wait, if `budget` is overdrawn and needs
-    /// at least `tolerated` to recover.
+    /// Fails if `budget` is overdrawn and needs at least `tolerated` to recover.
     fn check(&self, budget: Budget, tolerated: Duration) -> Result<(), RpcError> {
         let Some(wait) = self.overdraft(budget).filter(|wait| *wait >= tolerated) else {
             return Ok(());
@@ -167,7 +154,6 @@ impl Client {
         Err(RpcError::new(ErrorKind::RateLimited, text).with("retry_after_ms", ms))
     }
 
-    /// Charges CPU time to `budget`, unless this client is exempt or limits are off.
     fn spend(&self, budget: Budget, time: Duration) {
         if let Some(limit) = self.limit(budget) {
             limit.spend(self.ip, time, Instant::now());
@@ -193,23 +179,19 @@ impl Stopwatch {
 /// The client of a call that another node has forwarded.
 #[derive(Debug, Default)]
 pub(crate) struct Remote {
-    /// The forwarding node.
     pub(crate) node: Party,
     /// The forwarding node's pseudonym for the client.
     pub(crate) client: u64,
     /// The amount of work that the client has in progress here, as reported by the forwarding node.
     pub(crate) load: u32,
-    /// The CPU time that the call has used here.
     pub(crate) spent: Stopwatch,
 }
 
-/// Who pays for some work.
+/// The *payer* of some work is the party whose limits it counts against. No money is involved.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Payer {
-    /// The node works for itself, or for all its clients together.
     #[default]
     Node,
-    /// A client of this endpoint pays from the given budget.
     Client(Client, Budget),
     /// Another node has forwarded the call. Our answer reports the CPU time used, and that node
     /// charges it to its client.
@@ -217,7 +199,6 @@ pub(crate) enum Payer {
 }
 
 impl Payer {
-    /// Returns the client, if the payer is a direct client of this endpoint.
     pub(crate) fn client(&self) -> Option<&Client> {
         if let Payer::Client(client, _) = self { Some(client) } else { None }
     }
@@ -252,7 +233,6 @@ impl Payer {
         self.parties().pop().map_or(0, |(party, _)| party)
     }
 
-    /// Charges CPU time to the client's budget, or adds it to the total of a forwarded call.
     pub(crate) fn spend(&self, time: Duration) {
         match self {
             Payer::Node => {}
@@ -261,8 +241,6 @@ impl Payer {
         }
     }
 
-    /// Returns the time until the payer's budget is no longer overdrawn, or `None` if it is not
-    /// overdrawn.
     pub(crate) fn overdraft(&self) -> Option<Duration> {
         if let Payer::Client(client, budget) = self { client.overdraft(*budget) } else { None }
     }
@@ -278,7 +256,6 @@ impl Payer {
         }
     }
 
-    /// Runs `work` on this thread, and charges its CPU time to the payer.
     pub(crate) fn run<T>(&self, work: impl FnOnce() -> T) -> T {
         // Skip the measurement if nobody is charged, because reading a thread's clock costs a
         // system call.

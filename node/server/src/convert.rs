@@ -11,7 +11,6 @@ use smt_types::address::Hrp;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Address, Canonical, Digest, SignedPayment};
 
-/// Converts a request's `wait` parameter to the stage that the payment must reach.
 #[must_use]
 pub(crate) fn stage_of(wait: WaitFor) -> Stage {
     match wait {
@@ -23,7 +22,6 @@ pub(crate) fn stage_of(wait: WaitFor) -> Stage {
     }
 }
 
-/// Converts the reason why a replica has refused a payment to an RPC error.
 #[must_use]
 pub(crate) fn refusal(refusal: &SubmitError) -> RpcError {
     match refusal {
@@ -34,8 +32,6 @@ pub(crate) fn refusal(refusal: &SubmitError) -> RpcError {
     }
 }
 
-/// Converts the core's reason for rejecting a payment to an RPC error. Details that a client can
-/// act on, such as the payer's next seq, become fields of the error.
 #[must_use]
 pub(crate) fn reject(reject: &Reject) -> RpcError {
     let text = reject.to_string();
@@ -45,7 +41,6 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
         }
         // The server routes each payment to its payer's shard, so this is not the client's fault.
         Reject::WrongShard { .. } => RpcError::new(ErrorKind::Internal, text),
-        // The payment is malformed, for example because its amount is zero.
         Reject::Form(error) => (*error).into(),
         // The same bytes go through once the account has money.
         Reject::UnknownAccount => RpcError::new(ErrorKind::UnknownAccount, text).retryable(true),
@@ -83,14 +78,11 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
     }
 }
 
-/// Converts a digest to the type that appears as hex in JSON.
 #[must_use]
 pub(crate) fn hex32(digest: &Digest) -> Hex32 {
     (*digest).into()
 }
 
-/// Converts a signed payment to its JSON form. `hrp` is the human-readable prefix of the network's
-/// addresses.
 #[must_use]
 pub(crate) fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::PaymentFields {
     let payment = &signed.payment;
@@ -108,8 +100,7 @@ pub(crate) fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::Paymen
     }
 }
 
-/// Converts a header's signatures to their JSON form. Each replica signs twice: with ed25519, and
-/// with BabyJubJub (`jub`) for the recursive proofs.
+/// Each replica signs twice: with ed25519, and with BabyJubJub (`jub`) for the recursive proofs.
 #[must_use]
 pub(crate) fn signatures(certified: &CertifiedHeader) -> Vec<schema::HeaderSignature> {
     let each = certified.signatures.iter();
@@ -121,8 +112,6 @@ pub(crate) fn signatures(certified: &CertifiedHeader) -> Vec<schema::HeaderSigna
     .collect()
 }
 
-/// Converts a certified header to its JSON form, which has the decoded fields, the canonical bytes
-/// and the signatures.
 #[must_use]
 pub(crate) fn snapshot(certified: &CertifiedHeader) -> schema::Snapshot {
     let header = &certified.header;

@@ -5,10 +5,9 @@
 //! | development, [`Purse::development`] | the replica's account, whose key anybody can derive | only the amount of one payment |
 //! | limited, [`Purse::open`] | an account with a secret key | daily limits per client and in total, which survive a restart |
 //!
-//! A faucet's [`book`] records what the faucet has paid today and which payments are pending. The
-//! faucet signs one payment per request, and records the payment in the book before submitting it.
-//! It resubmits the payment until a cut has used its seq. After signing, the faucet never returns a
-//! retryable error, because the client's retry would request a second payment.
+//! The faucet signs one payment per request, and records the payment in its [`Book`] before
+//! submitting it. It resubmits the payment until a cut has used its seq. After signing, the faucet
+//! never returns a retryable error, because the client's retry would request a second payment.
 //!
 //! Its payments need no request id, because it signs each only once.
 //!
@@ -39,8 +38,7 @@ use std::sync::Mutex;
 /// Name of the book's file in the state directory.
 pub const FILE: &str = "faucet.json";
 
-/// The maximum size of the book's file, in bytes. It is several times the size of the largest
-/// possible book.
+/// Several times the size of the largest possible book.
 const FILE_BYTES_MAX: usize = 8 << 20;
 
 /// A node's faucet.
@@ -74,7 +72,7 @@ pub struct OpenError {
     source: io::Error,
 }
 
-/// A faucet's account, with its limits and its book.
+/// A faucet's *purse* is its account, with its limits and its book.
 pub struct Purse {
     key: SecretKey,
     pub(crate) allowance: Allowance,
@@ -83,19 +81,17 @@ pub struct Purse {
     book: Mutex<Book>,
 }
 
-/// The state of the faucet's account: as of the newest cut for a limited faucet, or the current
-/// state for a development faucet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AccountState {
     pub(crate) balance: Amount,
     pub(crate) next_seq: Seq,
-    /// The timestamp of the newest cut, in microseconds since 1970. It determines the day.
+    /// The timestamp of the newest cut, in microseconds since 1970.
     pub(crate) time_us: u64,
 }
 
 impl Purse {
-    /// Creates the faucet of a replica in a development network. `key` is the key of the replica's
-    /// account.
+    /// Creates the faucet of a replica in a development network, which pays from the account of
+    /// `key`.
     #[must_use]
     pub fn development(key: SecretKey, genesis: &Genesis) -> Purse {
         let allowance = Allowance {
@@ -110,9 +106,8 @@ impl Purse {
         self.file.is_none()
     }
 
-    /// Creates a limited faucet that pays from the account of `key`. Its book is read from the
-    /// state directory `dir`, or starts empty if there is no file. The caller must hold that
-    /// directory's lock.
+    /// Creates a limited faucet that pays from the account of `key`. Its book is in the state
+    /// directory `dir`. The caller must hold that directory's lock.
     ///
     /// # Errors
     /// [`OpenError`] if there is a book that cannot be read.
@@ -127,7 +122,6 @@ impl Purse {
             Err(error) => Err(error),
         };
         let mut book: Book = read.map_err(|source| OpenError { file: file.clone(), source })?;
-        // If the faucet's key has changed, drop the old account's seqs and pending payments.
         book.use_account(key.public().address());
         Ok(Purse { key, allowance, file: Some(file), book: Mutex::new(book) })
     }
@@ -148,11 +142,9 @@ impl Purse {
         amount: Amount,
     ) -> Result<SignedPayment, RpcError> {
         let mut book = lock(&self.book);
-        // Drop the pending payments whose seqs have been used.
         book.settle(account.next_seq);
         let payment =
             Payment::new(genesis.network, self.key.public(), book.next_seq(), payee, amount);
-        // Refuse an amount of zero, and a payment to the faucet itself.
         payment.check_form(&self.address())?;
         let funds = Funds { balance: account.balance, fee: genesis.limits.fee() };
         let request = PayoutRequest { client, amount, time_us: account.time_us };
@@ -163,7 +155,6 @@ impl Purse {
         book.check(&self.allowance, funds, request)?;
         // Change a copy, so that the book in memory stays as it was if the write fails.
         let mut next = book.clone();
-        // Count the payment against the client's daily limits.
         next.count(request);
         let signed = next.add_pending(payment.sign(&self.key));
         let bytes = serde_json::to_vec(&next).map_err(io::Error::other);

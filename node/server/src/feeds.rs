@@ -2,8 +2,8 @@
 //!
 //! Each shard has two *feeds* of changes:
 //!
-//! - The keys of the objects' state that each log entry changes. The journal holds these keys for
-//!   recent entries.
+//! - The keys of the objects' state that each log entry changes. The change log holds these keys
+//!   for recent entries.
 //! - The shard's [`Activity`]: two counters, of which one changes when a payment makes progress,
 //!   and the other when a snapshot header is certified.
 //!
@@ -19,7 +19,7 @@ use crate::node::Node;
 use crate::objects::Objects;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::wire::HexBytes;
-use smt_ledger::objects::{Journal, ReadSet};
+use smt_ledger::objects::{ChangeLog, ReadSet};
 use smt_replica::events::Activity;
 use smt_replica::job::Unavailable;
 use smt_replica::peers::forwarded::{ACTIVITY, CHANGES, Changes};
@@ -34,23 +34,17 @@ use tokio::time::{sleep, timeout};
 /// confirms that the replica is alive and does not lag behind its shard.
 const HEARTBEAT: Duration = Duration::from_secs(2);
 
-/// The pause between two long polls for changed keys.
 const CHANGES_PAUSE: Duration = Duration::from_millis(10);
 
-/// The pause between two long polls for activity.
 const ACTIVITY_PAUSE: Duration = Duration::from_millis(100);
 
-/// The maximum number of changed keys in the answer to a long poll.
 const KEYS_MAX: usize = 2_048;
 
-/// The feeds of all shards that this node's clients subscribe to.
 pub(crate) struct Feeds {
     node: Node,
     forwarder: Arc<Forwarder>,
     objects: Arc<Objects>,
-    /// For each shard, the table of tasks that wait for a change of certain keys.
     wakeups: Mutex<BTreeMap<ShardAddress, Wakeups>>,
-    /// For each shard that this node is polling, the channel that publishes its activity.
     activities: Mutex<BTreeMap<ShardAddress, watch::Sender<Activity>>>,
 }
 
@@ -60,8 +54,7 @@ impl Feeds {
     }
 
     /// Returns a waiter that wakes when a log entry after position `since` changes a key in
-    /// `reads`, the keys that a getter of `object` has read. Starts the task that follows the
-    /// changes of the object's shard, unless that task is already running.
+    /// `reads`, the keys that a getter of `object` has read.
     pub(crate) fn await_change(
         self: &Arc<Self>,
         object: &Address,
@@ -75,54 +68,47 @@ impl Feeds {
                 self.node.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone()))
             });
         }
-        // Process the journal's newest changes before adding the waiter. In the opposite order,
+        // Process the change log's newest changes before adding the waiter. In the opposite order,
         // changes from before `since` would wake the waiter needlessly.
-        if let Ok(journal) = self.journal() {
-            wakeups.advance(&journal);
+        if let Ok(change_log) = self.change_log() {
+            wakeups.advance(&change_log);
         }
         wakeups
             .wait(since, reads, || drop(tokio::spawn(self.clone().relay_changes(wakeups.clone()))))
     }
 
-    /// Returns the local replica's current journal.
-    fn journal(&self) -> Result<Journal, RpcError> {
-        Ok(self.node.handle.live_objects()?.journal().clone())
+    fn change_log(&self) -> Result<ChangeLog, RpcError> {
+        Ok(self.node.handle.live_objects()?.change_log().clone())
     }
 
-    /// Passes the changed keys of this replica's own shard to `wakeups`, for as long as `wakeups`
-    /// has waiters.
     async fn relay_changes(self: Arc<Self>, wakeups: Wakeups) {
-        // `wanted` returns the journal known so far. `advance` wakes the waiters whose keys have
-        // changed since.
         while let Some(known) = wakeups.wanted() {
             self.until_beyond(known.end()).await;
-            match self.journal() {
-                Ok(journal) => wakeups.advance(&journal),
+            match self.change_log() {
+                Ok(change_log) => wakeups.advance(&change_log),
                 Err(error) => wakeups.fail(error),
             }
         }
     }
 
-    /// Returns when this replica has run an entry after `position`, or has stopped.
     async fn until_beyond(&self, position: u64) {
         let mut objects = self.node.handle.objects.clone();
         drop(objects.wait_for(|live| live.ran() > position).await);
     }
 
-    /// Long-polls the replicas of `shard` for changed keys and passes them to `wakeups`, for as
-    /// long as `wakeups` has waiters.
+    /// Long-polls the replicas of `shard` for changed keys, for as long as `wakeups` has waiters.
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
-        while let Some(mut journal) = wakeups.wanted() {
+        while let Some(mut change_log) = wakeups.wanted() {
             // `expecting` keeps the forwarder from treating the long poll as a slow replica.
-            let request = Request::query(CHANGES, &journal.end()).expecting(HEARTBEAT);
+            let request = Request::query(CHANGES, &change_log.end()).expecting(HEARTBEAT);
             match self.forwarder.ask_honest_majority(shard, &request).await.map(combine) {
                 Ok(Changes { end, keys: Some(keys) }) => {
-                    journal.push(end, keys.into_iter().map(|key| key.0).collect());
-                    wakeups.advance(&journal);
+                    change_log.push(end, keys.into_iter().map(|key| key.0).collect());
+                    wakeups.advance(&change_log);
                 }
-                // Without a usable list of keys, any key may have changed. An empty journal that
+                // Without a usable list of keys, any key may have changed. An empty change log that
                 // begins at `end` wakes all waiters.
-                Ok(Changes { end, .. }) => wakeups.advance(&Journal::after(end)),
+                Ok(Changes { end, .. }) => wakeups.advance(&ChangeLog::after(end)),
                 // A busy replica has refused or displaced the poll. Keep the waiters, and retry.
                 Err(error) if matches!(error.kind, ErrorKind::Overloaded | ErrorKind::Timeout) => {}
                 Err(error) => wakeups.fail(error),
@@ -132,24 +118,22 @@ impl Feeds {
     }
 
     /// Serves another node's long poll for the keys that have changed after log position `known`.
-    /// The answer has no list of keys if there are too many, or if the journal no longer reaches
+    /// The answer has no list of keys if there are too many, or if the change log no longer reaches
     /// back to `known`.
     pub(crate) async fn serve_changes(&self, known: u64) -> Result<Changes, RpcError> {
         self.node.check_fresh()?;
-        // Fail unless this replica reaches the other node's position within a second.
         self.objects.until_ran(known).await?;
         timeout(HEARTBEAT, self.until_beyond(known)).await.unwrap_or_default();
-        let journal = self.journal()?;
-        let keys = journal.since(known).and_then(|mut all| {
+        let change_log = self.change_log()?;
+        let keys = change_log.since(known).and_then(|mut all| {
             let keys: BTreeSet<&[u8]> = all.by_ref().take(KEYS_MAX).collect();
             all.next()
                 .is_none()
                 .then(|| keys.into_iter().map(|key| HexBytes(key.to_vec())).collect())
         });
-        Ok(Changes { end: journal.end(), keys })
+        Ok(Changes { end: change_log.end(), keys })
     }
 
-    /// Subscribes to the activity of `shard` from now on.
     pub(crate) fn activity(self: &Arc<Self>, shard: ShardAddress) -> Feed {
         if self.node.is_replica_of(shard) {
             return Feed::new(self.node.handle.events.activity());
@@ -162,11 +146,9 @@ impl Feeds {
         Feed::new(feed.subscribe())
     }
 
-    /// Long-polls the replicas of `shard` for its activity, until the last subscriber has left.
     async fn fetch_activity(self: Arc<Self>, shard: ShardAddress) {
         let mut known = None::<Activity>;
         loop {
-            // `expecting` keeps the forwarder from treating the long poll as a slow replica.
             let request = Request::query(ACTIVITY, &known).expecting(HEARTBEAT);
             let found = self.forwarder.ask_shard::<Activity>(shard, &request).await.ok();
             {
@@ -180,7 +162,6 @@ impl Feeds {
                 let (payments, headers) = known.zip(found).map_or((true, true), |(old, new)| {
                     (old.payments != new.payments, old.headers != new.headers)
                 });
-                // Increment our own counter for each kind of change, and notify if there was any.
                 feed.send_if_modified(|activity| activity.count(payments, headers));
             }
             known = found;
@@ -188,8 +169,7 @@ impl Feeds {
         }
     }
 
-    /// Serves another node's long poll for activity. Answers once the counters differ from `known`,
-    /// or after the heartbeat interval.
+    /// Serves another node's long poll for activity.
     pub(crate) async fn serve_activity(
         &self,
         known: Option<Activity>,
@@ -217,7 +197,6 @@ fn combine(mut answers: Vec<Changes>) -> Changes {
     Changes { end, keys: keys.map(|keys| keys.into_iter().map(HexBytes).collect()) }
 }
 
-/// A subscription's view of a shard's activity.
 pub(crate) struct Feed {
     receiver: watch::Receiver<Activity>,
     seen: Activity,

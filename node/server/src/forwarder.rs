@@ -3,31 +3,21 @@
 //! Usually a call goes only to the replica that was quickest last time. If that replica fails, or
 //! takes more than a few round trips, the call also goes to the next replica. All attempts share
 //! the deadline of the client's request. No replica gets a call twice, because retrying is left to
-//! the client. A client's retry goes to another replica first if the last one may have lied.
+//! the client.
 //!
-//! There are two kinds of call. A *query* is a read with a short time limit. A *waiting call*, such
-//! as a submitted payment, can wait at the replica until the client's deadline. Calls share their
-//! network requests ([`link`]), so a call that waits uses only memory, which counts against its
-//! client's limit.
+//! A *query* is a read with a short time limit. A *waiting call*, such as a submitted payment, can
+//! wait at the replica until the client's deadline. Calls share their network requests
+//! ([`tunnel`]), so a call that waits uses only memory, which counts against its client's limit.
 //!
-//! A replica *holds* a call if it was sent the call and has not declined it. Such a replica may
-//! have acted on the call, so the client must not be told that the call had no effect.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`link`] | carries calls to one replica, and their answers back |
-//! | [`preference`] | chooses the replica that is asked first |
-//! | [`hedged`] | starts attempts one after another, without waiting long for any |
-//! | [`failures`] | keeps one replica's permanent error from reaching the client |
-//! | [`quorum_read`] | combines the answers of several replicas |
-//! | [`homes`] | knows which shards to ask for the id of a payment or operation |
+//! A replica that was sent a call and has not declined it may have acted on the call, so the client
+//! must not be told that the call had no effect.
 
 mod failures;
 mod hedged;
 mod homes;
-mod link;
 mod preference;
 mod quorum_read;
+mod tunnel;
 
 pub(crate) use failures::is_permanent;
 pub(crate) use quorum_read::Enough;
@@ -41,8 +31,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use hedged::Hedged;
 use homes::Homes;
-use link::Link;
-use preference::{Preference, Verdict};
+use preference::{AnswerKind, Preference};
 use quorum_read::QuorumRead;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -60,6 +49,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
+use tunnel::Tunnel;
 
 /// Time limit for a query. It is shorter than a request's, so that a silent shard leaves time to
 /// ask another one.
@@ -77,88 +67,75 @@ const DECLINED: [ErrorKind; 3] =
 /// How long a query that needs several replicas waits for one that is not connected yet.
 const CONNECT_WAIT: Duration = Duration::from_secs(1);
 
-/// How long to wait for the other holders of a call that an honest replica has refused.
+/// How long to wait for the other recipients of a call that an honest replica has refused.
 const REFUSED_WAIT: Duration = Duration::from_secs(1);
 
-/// A call to be forwarded.
 pub(crate) struct Request {
     method: &'static str,
     params: Vec<u8>,
     deadline: Instant,
-    /// Whether the call is a query. A client may have only a few queries running at one replica, so
-    /// a query may have to wait here before it is sent.
     is_query: bool,
     /// The time that a healthy replica may take on top of a few round trips. After that, the next
     /// replica is asked too.
     expected: Duration,
-    /// The number of replicas that have been sent the call and have not declined it.
-    holders: AtomicUsize,
+    /// The number of replicas that have been sent the call and have not declined it, and so may
+    /// have acted on it.
+    recipients: AtomicUsize,
 }
 
 impl Request {
-    /// Creates a query that calls the JSON-RPC method `M`.
     pub(crate) fn of<M: MethodDef>(params: &M::Params) -> Request {
         Request::query(M::NAME, params)
     }
 
-    /// Creates a query, which is a read with a short time limit.
     pub(crate) fn query(method: &'static str, params: &impl Serialize) -> Request {
         Request { is_query: true, ..Request::waiting(method, params).within(QUERY_TIMEOUT) }
     }
 
-    /// Creates a call that can wait at the replica until the deadline of the client's request.
     pub(crate) fn waiting(method: &'static str, params: &impl Serialize) -> Request {
         // Encoding fails only for maps with non-string keys. The parameters would then be empty,
         // which the replica refuses.
         Request::new(method, serde_json::to_vec(params).unwrap_or_default())
     }
 
-    /// Creates a waiting call from parameters that are already encoded.
     pub(crate) fn new(method: &'static str, params: Vec<u8>) -> Request {
         let (deadline, expected) = (context::deadline(), Duration::ZERO);
-        Request { method, params, deadline, is_query: false, expected, holders: 0.into() }
+        Request { method, params, deadline, is_query: false, expected, recipients: 0.into() }
     }
 
-    /// Sets the time limit, but not beyond the deadline of the client's request.
     pub(crate) fn within(self, limit: Duration) -> Request {
         Request { deadline: context::deadline().min(after(limit)), ..self }
     }
 
-    /// Sets the time that a replica is expected to take, so that no second replica is asked before
-    /// then.
     pub(crate) fn expecting(self, expected: Duration) -> Request {
         Request { expected, ..self }
     }
 
-    /// Returns the number of replicas that may have acted on the call.
-    pub(crate) fn holders(&self) -> usize {
-        self.holders.load(Ordering::Relaxed)
+    pub(crate) fn recipients(&self) -> usize {
+        self.recipients.load(Ordering::Relaxed)
     }
 
-    /// Classifies an answer to this call that the client will get. The verdict decides where later
-    /// calls go. Unless it is `Believed`, a repetition of this call goes to the next replica first.
-    /// After `Refused`, all calls to the shard do.
-    fn verdict(&self, answer: &Answer) -> Verdict {
+    /// Classifies an answer to this call that the client will get, which decides where later calls
+    /// go.
+    fn classify(&self, answer: &Answer) -> AnswerKind {
         let is_verified =
-            || methods::find(self.method).is_some_and(|row| row.is_verified_by_client);
+            || methods::find(self.method).is_some_and(|spec| spec.is_verified_by_client);
         // Test for success, because a Byzantine replica could disguise an error with white space.
         match (answer.outcome.starts_with(br#"{"Ok""#), self.is_query) {
-            (true, true) if !is_verified() => Verdict::Believed,
-            (true, _) => Verdict::Doubtful,
-            (false, true) => Verdict::Failed,
-            (false, false) => Verdict::Refused,
+            (true, true) if !is_verified() => AnswerKind::Believed,
+            (true, _) => AnswerKind::Doubtful,
+            (false, true) => AnswerKind::Failed,
+            (false, false) => AnswerKind::Refused,
         }
     }
 }
 
-/// Asks other nodes on behalf of this node's clients.
 pub(crate) struct Forwarder {
     node: Node,
-    links: Mutex<HashMap<PeerId, Arc<Link>>>,
+    tunnels: Mutex<HashMap<PeerId, Arc<Tunnel>>>,
     preference: Mutex<Preference>,
     /// Hashes calls with a secret key, so that nobody can displace a chosen call from `preference`.
     hasher: RandomState,
-    /// Hints about which shard has the payment with a given id.
     pub(crate) homes: Homes,
 }
 
@@ -167,14 +144,13 @@ impl Forwarder {
         let homes = Homes::new(node.id().shard);
         Forwarder {
             node,
-            links: Mutex::default(),
+            tunnels: Mutex::default(),
             preference: Mutex::default(),
             hasher: RandomState::new(),
             homes,
         }
     }
 
-    /// Forwards a query to `shard`, and returns the first answer of one of its replicas.
     pub(crate) async fn forward<M: MethodDef>(
         &self,
         shard: ShardAddress,
@@ -262,8 +238,8 @@ impl Forwarder {
     }
 
     /// Forwards a call that one replica may refuse while another accepts it. An error for which
-    /// `is_refusal` holds is returned only once every replica that holds the call has refused it.
-    /// If a holder stays silent, the outcome is unknown, and the client's retry begins elsewhere.
+    /// `is_refusal` holds is returned only once every recipient of the call has refused it. If a
+    /// recipient stays silent, the outcome is unknown, and the client's retry begins elsewhere.
     pub(crate) async fn offer<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -275,13 +251,13 @@ impl Forwarder {
         let mut failures = Failures::new(self.liars(shard));
         let accept = |answer: &Answer| {
             let outcome: Result<R, RpcError> = serde_json::from_slice(&answer.outcome).ok()?;
-            let has_other_holders = outcome.as_ref().is_err_and(&is_refusal)
-                && request.holders.fetch_sub(1, Ordering::Relaxed) > 1;
-            refusals_needed = refusals_needed.saturating_sub(usize::from(has_other_holders));
+            let has_other_recipients = outcome.as_ref().is_err_and(&is_refusal)
+                && request.recipients.fetch_sub(1, Ordering::Relaxed) > 1;
+            refusals_needed = refusals_needed.saturating_sub(usize::from(has_other_recipients));
             if refusals_needed == 0 {
                 refused.notify_one();
             }
-            failures.believe(outcome, |_| Vec::new()).filter(|_| !has_other_holders)
+            failures.believe(outcome, |_| Vec::new()).filter(|_| !has_other_recipients)
         };
         let given_up = async {
             refused.notified().await;
@@ -303,7 +279,6 @@ impl Forwarder {
         params: &M::Params,
         check: impl Fn(M::Reply) -> Option<T>,
     ) -> Result<T, RpcError> {
-        // Any one valid answer is enough, so all answers get the same rank.
         self.quorum_read(shard, &Request::of::<M>(params), Enough::Any, check).await?.best(|_| 0)
     }
 
@@ -317,7 +292,6 @@ impl Forwarder {
         check: impl Fn(R) -> Option<T>,
     ) -> Result<QuorumRead<T>, RpcError> {
         let mut read = QuorumRead::new(enough, self.committee(shard)?.1, self.liars(shard));
-        // `add` returns whether the read is complete.
         let accept = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
         // No single replica decides this read, so a repeated one need not begin elsewhere.
         if let Err(unanswered) = self.ask_in_turn(shard, request, None, accept).await {
@@ -338,7 +312,6 @@ impl Forwarder {
         if !self.may_lie(shard) {
             return self.ask_shard(shard, request).await.map(|reply| vec![reply]);
         }
-        // `visits` dials shards and replicas to which this node has no permanent connection.
         let visits = &self.node.handle.visits;
         visits.reach(shard).await;
         let mut attempts = FuturesUnordered::new();
@@ -374,7 +347,6 @@ impl Forwarder {
         Err(busy.unwrap_or_else(|| RpcError::new(ErrorKind::ShardUnavailable, text)))
     }
 
-    /// Asks one replica, and stops waiting at the request's deadline.
     pub(crate) async fn ask_replica<R: DeserializeOwned>(
         &self,
         node: NodeId,
@@ -393,12 +365,8 @@ impl Forwarder {
         self.send(node, request, GRACE).await?.decode()
     }
 
-    /// Searches for a payment or operation whose shard is unknown, by calling `ask` for shard after
-    /// shard until a call succeeds. The order is `likely`, this node's district, then distant
-    /// shards.
-    ///
-    /// # Errors
-    /// Returns the errors of all shards if no call succeeds.
+    /// Calls `ask` for shard after shard until a call succeeds, or else returns the errors of all
+    /// shards. The order is `likely`, this node's district, then distant shards.
     pub(crate) async fn search<'a, T>(
         &self,
         likely: Option<ShardAddress>,
@@ -411,7 +379,6 @@ impl Forwarder {
                 // for unreachable shards would use up the request's time.
                 self.reach_all(&shards).await;
             }
-            // Ask one more shard after each failure or delay, with no limit on open attempts.
             let mut attempts =
                 Hedged::new(shards.into_iter().map(&ask).collect(), self.hedge_delay(), usize::MAX);
             while let Some(answer) = attempts.next().await {
@@ -424,7 +391,6 @@ impl Forwarder {
         Err(errors)
     }
 
-    /// Connects to several shards at once.
     pub(crate) async fn reach_all(&self, shards: &[ShardAddress]) {
         join_all(shards.iter().map(|shard| self.node.handle.visits.reach(*shard))).await;
     }
@@ -455,7 +421,6 @@ impl Forwarder {
         mut accept: impl FnMut(&Answer) -> Option<T>,
     ) -> Result<T, RpcError> {
         let (size, one_honest) = self.committee(shard)?;
-        // Dial the shard if it is outside our district.
         self.node.handle.visits.reach(shard).await;
         let first = lock(&self.preference).first(shard, call).unwrap_or(self.node.id().replica);
         let mut pending: Vec<ReplicaIndex> = asking_order(first, size).collect();
@@ -466,8 +431,6 @@ impl Forwarder {
             let sent = self.send(NodeId { shard, replica }, request, GRACE).await;
             (replica, sent, began.elapsed())
         };
-        // `Hedged` starts one more attempt after each result or delay, with at most `one_honest`
-        // running at once.
         let attempts = pending.iter().map(|replica| attempt(*replica).boxed()).collect();
         let mut attempts =
             Hedged::new(attempts, self.hedge_delay().saturating_add(request.expected), one_honest);
@@ -488,10 +451,14 @@ impl Forwarder {
                         lock(&self.preference).prefer(shard, replica);
                     }
                     if let Some(taken) = accept(&answer) {
-                        // Remember which replica to ask first if the client repeats the call.
                         if let Some((call, next)) = call.zip(asking_order(replica, size).nth(1)) {
-                            let verdict = request.verdict(&answer);
-                            lock(&self.preference).record(shard, call, [replica, next], verdict);
+                            let answer_kind = request.classify(&answer);
+                            lock(&self.preference).record(
+                                shard,
+                                call,
+                                [replica, next],
+                                answer_kind,
+                            );
                         }
                         return Ok(taken);
                     }
@@ -513,7 +480,6 @@ impl Forwarder {
     ) -> Result<Answer, RpcError> {
         let silent =
             |why| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node} {why}"));
-        // Dial the replica, unless this node has a permanent connection to it.
         self.node.handle.visits.reach_another(node).await;
         let peer = self
             .node
@@ -523,31 +489,33 @@ impl Forwarder {
             .ok_or_else(|| silent("is not connected"))?;
         let limit = request.deadline.checked_add(grace).filter(|limit| *limit > Instant::now());
         let limit = limit.ok_or_else(|| silent("was not asked, because the time is over"))?;
-        let link = self.link(peer);
-        // A *turn* is one of the client's few permits to run a query at this replica.
-        let turn = if request.is_query { link.await_turn(request.deadline).await? } else { None };
+        let tunnel = self.tunnel(peer);
+        let permit =
+            if request.is_query { tunnel.await_permit(request.deadline).await? } else { None };
         let answer =
-            link.enqueue(request.method, request.params.clone(), request.deadline, turn)?;
-        request.holders.fetch_add(1, Ordering::Relaxed);
+            tunnel.enqueue(request.method, request.params.clone(), request.deadline, permit)?;
+        request.recipients.fetch_add(1, Ordering::Relaxed);
         let answer =
             timeout_at(limit, answer).await.map_err(|_| silent("has not answered in time"))?;
         let answer = answer.map_err(|_| silent("has not answered"))?;
         if let Some(error) = answer.error().filter(|error| DECLINED.contains(&error.kind)) {
-            request.holders.fetch_sub(1, Ordering::Relaxed);
+            request.recipients.fetch_sub(1, Ordering::Relaxed);
             return Err(error);
         }
         Ok(answer)
     }
 
-    /// Returns the link to `peer`, opening it if necessary. Opening a link also drops the links to
-    /// peers that are no longer connected.
-    fn link(&self, peer: PeerId) -> Arc<Link> {
-        let mut links = lock(&self.links);
-        if !links.contains_key(&peer) {
+    /// Returns the tunnel to `peer`, opening it if necessary.
+    fn tunnel(&self, peer: PeerId) -> Arc<Tunnel> {
+        let mut tunnels = lock(&self.tunnels);
+        if !tunnels.contains_key(&peer) {
             // Only a connected peer has a wire version.
-            links.retain(|peer, _| self.node.handle.swarm().version(peer).is_some());
+            tunnels.retain(|peer, _| self.node.handle.swarm().version(peer).is_some());
         }
-        links.entry(peer).or_insert_with(|| Arc::new(Link::open(&self.node.handle, peer))).clone()
+        tunnels
+            .entry(peer)
+            .or_insert_with(|| Arc::new(Tunnel::open(&self.node.handle, peer)))
+            .clone()
     }
 
     /// Returns the size n of a shard's committee, and n − quorum + 1. Any set of that many replicas
@@ -562,7 +530,6 @@ impl Forwarder {
         ))
     }
 
-    /// Returns whether the committee of `shard` may have Byzantine replicas.
     pub(crate) fn may_lie(&self, shard: ShardAddress) -> bool {
         self.liars(shard) > 0
     }
@@ -573,25 +540,23 @@ impl Forwarder {
         self.node.view.network.committee(shard).map_or(0, |committee| committee.liars_max())
     }
 
-    /// Returns how long to wait for an answer before also asking the next replica or shard.
     fn hedge_delay(&self) -> Duration {
         self.node.handle.timeout(Wait::Forwarded)
     }
 }
 
-/// Returns the error for a call that has no usable answer. `errors` tells why the attempts failed.
 fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>) -> RpcError {
     // These errors promise the client that the call had no effect, so pass them on only if no
-    // replica holds the call.
+    // replica may have acted on it.
     let is_refusal = |error: &RpcError| {
         matches!(error.kind, ErrorKind::Overloaded | ErrorKind::RateLimited) && error.retryable
     };
-    if let Some(at) = errors.iter().position(is_refusal).filter(|_| request.holders() == 0) {
+    if let Some(at) = errors.iter().position(is_refusal).filter(|_| request.recipients() == 0) {
         return errors.swap_remove(at);
     }
     let why =
         errors.pop().map_or_else(|| "their answers are invalid".to_owned(), |error| error.message);
-    let outcome = if request.holders() > 0 { ", so the outcome is unknown" } else { "" };
+    let outcome = if request.recipients() > 0 { ", so the outcome is unknown" } else { "" };
     RpcError::new(
         ErrorKind::ShardUnavailable,
         format!("no replica of shard {shard} answers{outcome}: {why}"),
@@ -636,7 +601,7 @@ mod tests {
         assert_eq!(unanswered(ShardAddress::ROOT, &request, vec![busy.clone()]), busy);
         let forged = busy.clone().retryable(false);
         assert!(unanswered(ShardAddress::ROOT, &request, vec![forged]).retryable);
-        request.holders.store(1, Ordering::Relaxed);
+        request.recipients.store(1, Ordering::Relaxed);
         let error = unanswered(ShardAddress::ROOT, &request, vec![busy]);
         assert!(
             error.kind == ErrorKind::ShardUnavailable

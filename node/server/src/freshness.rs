@@ -1,8 +1,7 @@
-//! Decides whether this node's state is recent enough to serve. Reads, subscriptions and `/readyz`
-//! all use this rule.
+//! Decides whether this node's state is recent enough to serve.
 //!
 //! A shard makes a cut every epoch, so the age of the newest cut that a node has executed indicates
-//! how much the node may have missed. The node is *behind* if that age exceeds a limit. There are
+//! how much the node may have missed. The node is [`Behind`] if that age exceeds a limit. There are
 //! three ways to measure the age. Each can underestimate it, so the highest value counts:
 //!
 //! | measure | too low if |
@@ -24,21 +23,17 @@ use smt_replica::gauges::Pulse;
 /// Replicas that have stopped together can differ by this many epochs when they start again.
 const START_GAP_EPOCHS_MAX: u64 = 2;
 
-/// Why a node is behind.
+/// Why a node is *behind*: its state is too old to serve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Behind {
-    /// The node has not yet executed a cut that was made after its start.
     #[error("it has not caught up with its shard since its start")]
     Starting,
-    /// The node is executing cuts, but the newest of them is too old.
     #[error("it is catching up, and its newest cut is {seconds} s old")]
     Replaying { seconds: u64 },
-    /// The node has not executed any cut for too long.
     #[error("it has seen no cut of its shard for {seconds} s")]
     NoCuts { seconds: u64 },
 }
 
-/// Returns the maximum age at which a cut still counts as recent, in microseconds.
 pub(crate) fn age_max_us(epoch_us: u64) -> u64 {
     epoch_us.saturating_mul(CUT_AGE_EPOCHS).max(CUT_AGE_SECONDS.saturating_mul(1_000_000))
 }
@@ -46,10 +41,7 @@ pub(crate) fn age_max_us(epoch_us: u64) -> u64 {
 impl Behind {
     /// Returns why the node is behind, or `None` if its state is recent.
     ///
-    /// `pulse` has the core thread's measurements: `cut_us` is the newest cut's timestamp,
-    /// `idle_us` the time since that cut was executed, and `behind` the number of later certified
-    /// epochs. `since_cut_us` is `None` if no cut has been executed since the start. `now_us` is
-    /// the current time by the peers' clocks, as far as they are known.
+    /// `now_us` is the current time by the peers' clocks, as far as they are known.
     pub(crate) fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
         let age_max_us = age_max_us(epoch_us);
         let stamp_age_us = now_us.saturating_sub(pulse.cut_us);

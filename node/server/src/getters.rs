@@ -1,17 +1,13 @@
-//! A thread pool for the expensive reads that clients request:
-//!
-//! - A *getter* is a read-only function of an object's program.
-//! - A *trial* runs an operation without keeping its effects.
-//! - A *replay* runs a past operation again.
-//! - A *scan* searches the shard's log.
+//! A thread pool for the expensive reads that clients request: getters,
+//! [trials](crate::objects::admission), replays of past operations, and scans of the shard's log.
 //!
 //! A getter can run for 50 ms and use 128 MiB, so the process has a fixed number of low-priority
 //! threads for this work.
 //!
 //! A cheap getter should not wait behind all the calls of an expensive getter. So calls wait in
-//! separate queues, called *lines*, for example one for each object. Each line has a *virtual
-//! time*, which grows by the running time of its calls. The line with the lowest virtual time is
-//! served next (start-time fair queueing).
+//! separate queues, called *lines*, for example one for each object. Each line has a virtual time,
+//! which grows by the running time of its calls. The line with the lowest virtual time is served
+//! next (start-time fair queueing).
 //!
 //! Trials have a line per client instead of per object, so that one client's flood of trials does
 //! not delay the object's other callers.
@@ -27,17 +23,14 @@ use std::sync::{Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
-/// The maximum number of waiting calls in all lines together. Beyond it, calls are dropped. A
-/// subscription whose getter call is dropped retries the call.
+/// Beyond this many waiting calls in all lines together, calls are dropped.
 const WAITING_MAX: usize = 8_192;
 
-/// A waiting call. Running it returns the time that it took.
+/// Running a job returns the time that it took.
 type Job = Box<dyn FnOnce() -> Duration + Send>;
 
-/// Identifies the line in which a call waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LineId {
-    /// The getters of an object.
     Getters(Address),
     /// Searches for an object's operations or scheduled calls. They are kept apart from the
     /// object's getters, because a search is slow: it reads the operations of all objects.
@@ -61,25 +54,20 @@ pub(crate) enum LineId {
 }
 
 impl LineId {
-    /// Returns the line for the trials of the client whose request is being served.
     pub(crate) fn trials() -> LineId {
         LineId::Trials(context::payer().widest_party())
     }
 }
 
-/// One line of calls.
 #[derive(Default)]
 struct Line {
-    /// The waiting calls, ordered by rank (lowest first) and then by arrival.
     jobs: VecDeque<(u32, Job)>,
-    /// The number of this line's calls that are running.
     running: usize,
-    /// The line's virtual time. It grows by the running time of each call. When a call is added, it
-    /// is raised to at least `Queue::now`, so that a line cannot save up time while it is idle.
+    /// When a call is added, this is raised to at least `Queue::now`, so that a line cannot save up
+    /// time while it is idle.
     virtual_time: Duration,
 }
 
-/// All calls that wait.
 #[derive(Default)]
 struct Queue {
     lines: BTreeMap<LineId, Line>,
@@ -104,8 +92,6 @@ impl Queue {
         }
     }
 
-    /// Takes the next call from the line with the lowest virtual time. Lines that already run
-    /// `running_max` calls are skipped.
     fn pop(&mut self, running_max: usize) -> Option<(LineId, Job)> {
         // Remove idle lines, but keep those whose virtual time is still above `now`. If those were
         // removed too, a line could erase the time that it has used by pausing briefly. They are
@@ -129,7 +115,6 @@ impl Queue {
         Some((*line_id, line.jobs.pop_front()?.1))
     }
 
-    /// Records that a call has finished, and adds its running time to its line's virtual time.
     fn finish(&mut self, line_id: &LineId, took: Duration) {
         if let Some(line) = self.lines.get_mut(line_id) {
             (line.running, line.virtual_time) =
@@ -138,14 +123,13 @@ impl Queue {
     }
 }
 
-/// The state that the getter threads share.
 #[derive(Default)]
 struct ThreadPool {
     queue: Mutex<Queue>,
     has_work: Condvar,
 }
 
-/// The thread pool, shared by all replicas of the process. Its threads start with the first call.
+/// The thread pool, shared by all replicas of the process.
 static THREAD_POOL: LazyLock<ThreadPool> = LazyLock::new(|| {
     let threads = half_of_cores().clamp(2, 4);
     for _ in 0..threads {
@@ -160,8 +144,7 @@ static THREAD_POOL: LazyLock<ThreadPool> = LazyLock::new(|| {
     ThreadPool::default()
 });
 
-/// The stack size of a getter thread, in bytes. It is large because calls between objects nest on
-/// the stack.
+/// A getter thread's stack is large, because calls between objects nest on it.
 const STACK_BYTES: usize = 8 << 20;
 
 impl ThreadPool {
@@ -169,8 +152,6 @@ impl ThreadPool {
         crate::lock(&self.queue)
     }
 
-    /// Runs queued calls forever, as the main loop of a getter thread. At most `running_max` calls
-    /// of one line run at once.
     fn work(&self, running_max: usize) {
         lower_priority();
         let mut queue = self.lock();
@@ -211,8 +192,7 @@ pub(crate) async fn run<T: Send + 'static>(
             return Duration::ZERO;
         }
         let began = Instant::now();
-        // `check` refuses the work if the client has exceeded its rate limit while it waited. A
-        // panic is caught here, and resumed in the caller's task.
+        // `check` refuses the work if the client has exceeded its rate limit while it waited.
         drop(
             reply.send(payer.check().map(|()| payer.run(|| catch_unwind(AssertUnwindSafe(work))))),
         );
@@ -230,7 +210,6 @@ pub(crate) async fn run<T: Send + 'static>(
     Ok(result?.unwrap_or_else(|panic| resume_unwind(panic)))
 }
 
-/// Returns the number of calls that are waiting for a thread.
 pub(crate) fn waiting() -> usize {
     THREAD_POOL.lock().waiting
 }

@@ -1,19 +1,9 @@
 //! Serves JSON-RPC 2.0 over HTTP and WebSocket.
 //!
-//! The endpoint guarantees that *every* error is a JSON-RPC error with our stable fields
-//! `data.kind` and `data.retryable`. That includes an invalid or oversized body, an oversized
-//! batch, a call above the rate limit, and a connection above the limit. JSON-RPC libraries do not
-//! give this guarantee, and adapting one would take as much code as our own dispatcher.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`server`], [`socket`], `frames` | HTTP and WebSocket |
-//! | `proxies`, [`origin`], `stall` | identify clients and their web pages; disconnect clients that do not read |
-//! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the *back end*, the node's services |
-//! | `login`, `wills` | verify a call's login; keep the operations to submit when a WebSocket ends |
-//! | `pages` | serves the explorer |
-//! | `threads` | the runtime that serves clients |
-//! | `untrusted` | the entry point for fuzzing |
+//! The endpoint guarantees that every error is a JSON-RPC error with our stable fields `data.kind`
+//! and `data.retryable`. That includes an invalid or oversized body, an oversized batch, a call
+//! above the rate limit, and a connection above the limit. JSON-RPC libraries do not give this
+//! guarantee, and adapting one would take as much code as our own dispatcher.
 //!
 //! A request is checked in this order: connection limit, `Host`, `Origin`, length, JSON, batch
 //! length, memory. Then each call is checked: envelope, method, rate limit, login, parameters, back

@@ -1,15 +1,7 @@
 //! The data structures behind *live queries*: subscriptions that rerun an object's getter whenever
 //! a key that it has read changes.
 //!
-//! These tables depend on neither the replica nor the network. [`objects`](crate::objects) and
-//! [`subscriptions`](crate::subscriptions) drive them.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`cache`] | recent answers of getters, for reads and watches alike |
-//! | [`watches`] | the watchers of each getter and its arguments |
-//! | [`groups`] | each connection's subscriptions to one object |
-//! | [`wakeups`] | which task waits for a change of which keys |
+//! These tables depend on neither the replica nor the network.
 
 pub(crate) mod cache;
 pub(crate) mod groups;
@@ -18,7 +10,6 @@ pub(crate) mod watches;
 
 use smt_types::Address;
 
-/// A call of a getter.
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Query {
     pub(crate) object: Address,

@@ -7,7 +7,6 @@
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{OperationRecord, Operations};
 
-/// Returns the error for replies among which none can be chosen.
 pub(crate) fn missing() -> RpcError {
     RpcError::new(ErrorKind::ShardUnavailable, "too few replicas agree")
 }
@@ -23,8 +22,8 @@ pub(crate) fn median<T, K: Ord>(mut replies: Vec<T>, key: impl Fn(&T) -> K) -> R
 /// are at least `after`. Returns the result that most replies share, from a state that an honest
 /// replica has reached.
 ///
-/// Also returns whether the result is *confirmed*: an honest replica has it in that state or a
-/// later one. If it is not, the caller must ask again even if it learns of no change.
+/// Also returns whether the result is confirmed: an honest replica has it in that state or a later
+/// one. If it is not, the caller must ask again even if it learns of no change.
 pub(crate) fn choose<T>(
     mut replies: Vec<T>,
     after: u64,

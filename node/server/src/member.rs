@@ -1,12 +1,11 @@
-//! Starts and stops a *member*: one replica or follower in this process, with its store, core
-//! thread, libp2p swarm and JSON-RPC endpoint. The commands `run` and `dev` use it.
+//! Starts and stops one replica or follower in this process, with its store, core thread, libp2p
+//! swarm and JSON-RPC endpoint.
 //!
 //! [`start::open`] opens the store before any port is used. [`Member::start`] starts the rest, and
 //! [`Member::stop`] stops everything in an order that loses nothing.
 //!
-//! The two methods return boxed futures, so that their code is compiled in this crate. An
-//! `async fn` would be compiled in the calling crate, together with the tasks that it spawns. That
-//! crate, `smt-node`, is only lightly optimised.
+//! The two methods return boxed futures, so that their code is compiled in this crate and not in
+//! the lightly optimised `smt-node`.
 
 use crate::backend::Services;
 use crate::faucet::Faucet;
@@ -34,10 +33,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How long running requests may take to finish when the member stops.
 const SHUTDOWN_GRACE: Duration = Duration::from_millis(500);
 
-/// The maximum time to wait for tasks that still use the store of a stopped member.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the protocol's parameters for an epoch length. A view times out after half an epoch,
@@ -82,10 +79,7 @@ pub struct Front {
 /// A running member.
 pub struct Member {
     handle: Arc<ReplicaHandle>,
-    /// The core thread.
     thread: std::thread::JoinHandle<()>,
-    /// The background tasks that use the store. They take part in the global cut, run state sync,
-    /// monitor the disk and the clock, and delete old epochs.
     tasks: Vec<tokio::task::JoinHandle<()>>,
     server: Server,
     router: Arc<Router>,
@@ -106,7 +100,6 @@ impl Member {
         Box::pin(Member::launch(opened, view, front, retention))
     }
 
-    /// Implements `start`: starts the replica, then the background tasks, and finally the endpoint.
     async fn launch(
         opened: Opened,
         view: Arc<NetworkView>,
@@ -134,15 +127,11 @@ impl Member {
             unreachable!("a replica that has started has been given its answerer")
         };
         let subscriptions = Arc::new(Subscriptions::new(router.clone()));
-        // Load and verify the recursive proofs that were stored before the last restart.
         tokio::task::block_in_place(|| router.proofs.restore_proof());
         tasks.extend([
-            // Poll other replicas for newer proofs.
             tokio::spawn(router.proof_exchange.clone().keep_up()),
             tokio::spawn(router.faucet.clone().resubmit()),
-            // End the subscriptions that read this node's state whenever that state is outdated.
             tokio::spawn(subscriptions.clone().end_while_behind()),
-            // Monitor the free disk space, log changes of the node's status, and prune old epochs.
             tokio::spawn(disk::run(router.status.disk.clone(), handle.store().dir().to_owned())),
             tokio::spawn(changes::log(router.status.clone())),
             tokio::spawn(prune::run(handle.clone(), retention)),
@@ -191,16 +180,14 @@ impl Member {
         Box::pin(self.shut_down())
     }
 
-    /// Implements `stop`. Before closing the store, it writes the remaining epochs to the archive,
-    /// if the node is configured to archive them promptly.
+    /// Before the store is closed, the remaining epochs go to the archive, if the node is
+    /// configured to archive them promptly.
     async fn shut_down(self) {
         let Member { handle, thread, tasks, server, router } = self;
         for task in tasks {
             task.abort();
             drop(task.await);
         }
-        // Give running requests a moment, then stop the core after its last commit, then the
-        // network.
         let graceful = server.shutdown(SHUTDOWN_GRACE).await;
         if !graceful {
             tracing::debug!(node = %handle.node(), "requests were interrupted");

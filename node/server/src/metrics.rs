@@ -1,13 +1,8 @@
 //! Defines the node's Prometheus metrics, and encodes them for `GET /metrics`. All metrics are in
 //! one table, which the endpoint, the book's reference page and the dashboard's test share.
 //!
-//! For each request, the `status` module collects a `Sample`. Each metric in the table has a
-//! function that reads its values from that sample.
-//!
-//! Most values come from counters that the node keeps anyway. Only two things are counted just for
-//! metrics: RPC calls, and the payments that reach each *stage*, such as certified or final. Some
-//! values need a query to the core thread, and are left out if that thread does not answer within a
-//! second.
+//! Some values need a query to the core thread, and are left out if that thread does not answer
+//! within a second.
 
 use crate::signing::Signing;
 use prometheus_client::collector::Collector;
@@ -40,7 +35,7 @@ pub struct CoreSample {
     /// The number of batches that cuts have not fully decided yet, and the number of payments in
     /// them.
     pub live: (usize, usize),
-    /// The number of slots (a payer and a seq) for which two different payments are known.
+    /// The number of slots for which two different payments are known.
     pub contested: usize,
     /// The number of kinds of evidence of misbehaviour against replicas of the shard.
     pub convictions: usize,
@@ -184,7 +179,6 @@ pub enum Kind {
     Histogram,
 }
 
-/// A metric's values with their labels.
 type Values = Vec<(String, f64)>;
 
 /// One metric.
@@ -200,13 +194,12 @@ pub struct Metric {
     read: Read,
 }
 
-/// How a metric is read from a sample.
 enum Read {
     Values(fn(&Sample) -> Values),
     Latencies(fn(&Sample) -> Latencies),
 }
 
-/// Converts a count to a float. That is exact below 2^53, which no count reaches.
+/// The conversion is exact below 2^53, which no count reaches.
 fn float(count: impl TryInto<u64>) -> f64 {
     count.try_into().unwrap_or(u64::MAX) as f64
 }
@@ -215,33 +208,27 @@ fn flag(set: bool) -> f64 {
     f64::from(u8::from(set))
 }
 
-/// Returns the single value of a metric without a label.
 fn one(value: f64) -> Values {
     vec![(String::new(), value)]
 }
 
-/// Returns an integer as the single value of a metric without a label.
 fn count(count: impl TryInto<u64>) -> Values {
     one(float(count))
 }
 
-/// Returns the value if it is known. An unknown value is left out, because reporting 0 would be
-/// wrong.
+/// An unknown value is left out, because reporting 0 would be wrong.
 fn known(value: Option<f64>) -> Values {
     value.map(one).unwrap_or_default()
 }
 
-/// Collects pairs of a label value and a number.
 fn by<'a>(values: impl IntoIterator<Item = (&'a str, f64)>) -> Values {
     values.into_iter().map(|(label, value)| (label.to_owned(), value)).collect()
 }
 
-/// Collects pairs of a label value and an integer.
 fn counts(counts: &[(&'static str, u64)]) -> Values {
     by(counts.iter().map(|(label, count)| (*label, float(*count))))
 }
 
-/// Labels a number of bytes for each cache, and leaves out those that are unknown.
 fn by_cache(past: Option<PastBytes>, store: Option<u64>, getters: usize) -> Values {
     let caches = [
         ("accounts", past.map(|past| past.accounts)),
@@ -252,20 +239,18 @@ fn by_cache(past: Option<PastBytes>, store: Option<u64>, getters: usize) -> Valu
     by(caches.into_iter().filter_map(|(name, bytes)| Some((name, float(bytes?)))))
 }
 
-/// Returns the seconds since each seat last signed. For a seat that has not signed since this node
-/// started, the node's uptime serves as a lower bound.
+/// For a seat that has not signed since this node started, the node's uptime serves as a lower
+/// bound.
 fn silences(sample: &Sample) -> Values {
     let seconds = |seat: &Signing| float(seat.silent_us.unwrap_or(sample.pulse.uptime_us)) / 1e6;
     sample.seats.iter().map(|seat| (seat.seat.to_string(), seconds(seat))).collect()
 }
 
-/// Returns 1 for the node's current readiness state, and 0 for each other state.
 fn readiness(sample: &Sample) -> Values {
     let now = sample.health.as_ref().map(|health| health.readiness);
     by(Readiness::ALL.iter().map(|state| (state.word(), flag(now == Some(*state)))))
 }
 
-/// Returns the number of payments that have reached each stage, labelled with the stage's name.
 fn stages(sample: &Sample) -> Values {
     by(STAGES_FOLLOWED
         .iter()
@@ -273,17 +258,14 @@ fn stages(sample: &Sample) -> Values {
         .map(|(stage, count)| (stage.word(), float(count))))
 }
 
-/// Returns `value` for each peer that has one, labelled with the peer's shard and index.
 fn peers(sample: &Sample, value: impl Fn(&PeerSample) -> Option<f64>) -> Values {
     by(sample.peers.iter().filter_map(|peer| Some((peer.place.as_str(), value(peer)?))))
 }
 
-/// Returns a value from the core thread, or no value if that thread has not answered.
 fn of_core(sample: &Sample, value: impl Fn(&CoreSample) -> f64) -> Values {
     known(sample.core.as_ref().map(value))
 }
 
-/// Returns the fuel and bytes of the pair that `choose` selects from `CoreSample::budget`.
 fn budget(sample: &Sample, choose: impl Fn([[f64; 2]; 3]) -> [f64; 2]) -> Values {
     by(sample.core.iter().flat_map(|core| ["fuel", "bytes"].into_iter().zip(choose(core.budget))))
 }
@@ -672,7 +654,6 @@ metrics! {
 }
 
 impl Metric {
-    /// Writes this metric's description, and its values in `sample`, in the OpenMetrics format.
     fn encode(&self, sample: &Sample, encoder: &mut DescriptorEncoder<'_>) -> fmt::Result {
         // In OpenMetrics, a counter's samples end in `_total`, but the name of its family does not.
         let (family, kind) = match self.kind {
@@ -705,8 +686,7 @@ impl Metric {
         Ok(())
     }
 
-    /// Writes one value of a counter or gauge. Histograms never get here, because `encode` writes
-    /// them.
+    /// Histograms never get here, because `encode` writes them.
     fn write(&self, metric: &mut MetricEncoder<'_>, number: f64) -> fmt::Result {
         match self.kind {
             Kind::Counter => {

@@ -1,14 +1,10 @@
 //! Gives the RPC services access to the local replica or follower: its core thread, store, archive
-//! and clock. The *store* has the recent epochs, and the optional *archive* (`Past`) keeps older
-//! epochs in files. The *pulse* has the core thread's measurements, such as the newest cut's
-//! timestamp `cut_us`.
-//!
-//! A node is *behind* if its newest cut is too old. It then refuses to serve the current state.
+//! and clock. A node that is [`Behind`] refuses to serve the current state.
 //!
 //! Old epochs are pruned while queries run, so a query may read an epoch that is partly deleted.
 //! Pruning records the new first epoch before it deletes anything ([`smt_consensus::prune`]). So a
 //! service detects such a read by reading its data first, and checking the first kept epoch
-//! *afterwards*.
+//! afterwards.
 
 use crate::context;
 use crate::freshness::{self, Behind};
@@ -54,13 +50,10 @@ const MAYBE_MISSED: [ErrorKind; 10] = [
     ErrorKind::Undone,
 ];
 
-/// The local replica. Clones are cheap.
 #[derive(Clone)]
 pub(crate) struct Node {
     pub(crate) handle: Arc<ReplicaHandle>,
-    /// What this node knows about the network: its genesis, committees and peers.
     pub(crate) view: Arc<NetworkView>,
-    /// Enforces `CORE_QUERIES_MAX`.
     query_permits: Arc<Semaphore>,
 }
 
@@ -73,8 +66,6 @@ impl Node {
         self.handle.node()
     }
 
-    /// Returns the level of the network's shards, which is the number of ternary digits in a
-    /// shard's address.
     pub(crate) fn level(&self) -> u8 {
         self.view.genesis.level
     }
@@ -91,7 +82,6 @@ impl Node {
         self.is_in(shard) && !self.id().is_follower()
     }
 
-    /// Formats an address for a reply.
     pub(crate) fn address_text(&self, address: &Address) -> AddressText {
         smt_api::convert::address_text(address, self.view.hrp())
     }
@@ -107,12 +97,10 @@ impl Node {
         smt_api::convert::address(text, self.view.hrp())
     }
 
-    /// Returns the shard of an account or an object.
     pub(crate) fn home(&self, text: &AddressText) -> Result<ShardAddress, RpcError> {
         Ok(self.address(text)?.shard(self.level()))
     }
 
-    /// Parses a shard's address in a request.
     pub(crate) fn shard(&self, word: &ShardWord) -> Result<ShardAddress, RpcError> {
         smt_api::convert::shard(word, self.level())
     }
@@ -127,12 +115,10 @@ impl Node {
         self.handle.ask(move |replica, disk| payer.run(|| question(replica, disk))).await
     }
 
-    /// Returns a reader for the data that the core thread has committed to the store.
     pub(crate) fn committed(&self) -> Committed<'_> {
         Committed(self.handle.store())
     }
 
-    /// Returns the quorum size of this node's shard, or `usize::MAX` if its committee is unknown.
     pub(crate) fn quorum(&self) -> usize {
         self.view
             .network
@@ -140,8 +126,6 @@ impl Node {
             .map_or(usize::MAX, |committee| committee.quorum())
     }
 
-    /// Returns the connected replicas of this node's committee, including this node if it is a
-    /// replica.
     pub(crate) fn connected_replicas(&self) -> BTreeSet<ReplicaIndex> {
         let me = self.handle.node();
         let connected = self.handle.swarm().connected();
@@ -185,7 +169,7 @@ impl Node {
         let header = self.view.network.genesis_headers.get(index)?.clone();
         Some(CertifiedHeader {
             header,
-            changes: smt_types::header::LinkChanges::default(),
+            changes: smt_types::header::ChannelChanges::default(),
             signatures: Bounded::default(),
         })
     }
@@ -223,8 +207,7 @@ impl Node {
         }
     }
 
-    /// Runs `search` on a getter thread, to find a record that the store no longer has. Skips the
-    /// search if the archive's index rules out `id`.
+    /// Runs `search` on a getter thread, unless the archive's index rules out `id`.
     async fn search_archive<T: Send + 'static>(
         &self,
         id: Digest,
@@ -234,7 +217,6 @@ impl Node {
             return Ok(None);
         }
         let handle = self.handle.clone();
-        // All queries of the archive wait in one queue, so that they do not hold up getters.
         getters::run(LineId::Archive, move || search(&handle.lineage)).await
     }
 
@@ -267,8 +249,6 @@ impl Node {
         .await
     }
 
-    /// Returns the history receipt of the archived record with this id, if `is_wanted` accepts the
-    /// record.
     pub(crate) async fn archived_receipt(
         &self,
         id: Digest,
@@ -284,8 +264,8 @@ impl Node {
             .map_or(Ok(()), |_| Err(RpcError::new(ErrorKind::SlotVoid, text)))
     }
 
-    /// Returns the error for a payment that was not found. The error is `pruned` if this node lacks
-    /// old epochs, because the payment could be in one of them.
+    /// The error for a payment that was not found is `pruned` if this node lacks old epochs,
+    /// because the payment could be in one of them.
     pub(crate) fn unknown(&self, id: &PaymentId) -> RpcError {
         let text = format!("this node does not know payment {id}");
         match self.handle.lineage.first_complete(self.first_in_store()) {
@@ -294,7 +274,6 @@ impl Node {
         }
     }
 
-    /// Refuses new payments, operations and confirmed reads once the shard has ended.
     pub(crate) fn check_not_ended(&self) -> Result<(), RpcError> {
         if !self.handle.pulse().has_ended {
             return Ok(());
@@ -324,17 +303,14 @@ impl Node {
         self.view.clock.now().max(self.handle.pulse().cut_us).max(live.time_us())
     }
 
-    /// Returns how far the shard's time is ahead of the peers' clocks, in microseconds.
     pub(crate) fn time_ahead_us(&self) -> u64 {
         self.handle.pulse().cut_us.saturating_sub(self.peers_time_us())
     }
 
-    /// Returns whether the shard's time is far ahead of the peers' clocks.
     pub(crate) fn is_time_ahead(&self) -> bool {
         is_ahead(self.handle.pulse().cut_us, self.peers_time_us())
     }
 
-    /// Returns why this node is behind, or `None` if its state is recent. This never blocks.
     pub(crate) fn behind(&self) -> Option<Behind> {
         Behind::judge(
             &self.handle.pulse(),
@@ -343,7 +319,6 @@ impl Node {
         )
     }
 
-    /// Returns whether this replica is so far behind that it declines new operations.
     pub(crate) fn declines_operations(&self) -> bool {
         freshness::declines_operations(
             &self.handle.pulse(),
@@ -352,10 +327,7 @@ impl Node {
         )
     }
 
-    /// Checks that this node's state is recent enough to serve.
-    ///
-    /// # Errors
-    /// [`ErrorKind::Behind`].
+    /// Fails if this node is [`Behind`].
     pub(crate) fn check_fresh(&self) -> Result<(), RpcError> {
         let Some(why) = self.behind() else { return Ok(()) };
         let text = format!(
@@ -365,8 +337,6 @@ impl Node {
         Err(RpcError::new(ErrorKind::Behind, text))
     }
 
-    /// If this node is behind, replaces an error that its outdated state may have caused with the
-    /// error `behind`.
     pub(crate) fn replace_error_if_behind(&self, error: &mut RpcError) {
         if MAYBE_MISSED.contains(&error.kind)
             && let Err(behind) = self.check_fresh()
@@ -378,9 +348,9 @@ impl Node {
     /// Runs `answer`, which reads the local state, with the freshness check that the method
     /// [`Needs`].
     ///
-    /// A method that reads the current state is refused while this node is behind. A method that
-    /// reads history runs anyway. But if it fails with an error that an outdated state could
-    /// explain, such as an unknown payment, the error is replaced by `behind`.
+    /// While this node is behind, a method that reads the current state is refused. One that reads
+    /// history runs anyway, but an error that an outdated state could explain is replaced by
+    /// `behind`.
     pub(crate) async fn guard<M: MethodDef>(
         &self,
         answer: impl Future<Output = Result<M::Reply, RpcError>>,
@@ -405,14 +375,11 @@ impl Node {
     }
 }
 
-/// Returns the error for data that is, or may be, older than `first`, the first epoch that this
-/// node keeps.
 pub(crate) fn pruned(what: &str, first: Epoch) -> RpcError {
     let text = format!("{what}; this node keeps data from epoch {first} on");
     RpcError::new(ErrorKind::Pruned, text).with("first_epoch", first)
 }
 
-/// Returns the error for a store that cannot be read.
 pub(crate) fn store_error(error: smt_store::StoreError) -> RpcError {
     RpcError::new(ErrorKind::Internal, format!("cannot read the store: {error}"))
 }

@@ -1,11 +1,5 @@
-//! Serves the shared objects of this shard: submits operations, runs getters, and reads an object's
-//! past operations.
-//!
-//! An entry of the shard's log has a *position*, and each operation in it has an *ordinal*, from
-//! which the position can be derived. The *live* objects are the state after the newest entry that
-//! has run here. `getters::run` moves slow reads to a getter thread, and its `LineId` names the
-//! queue in which they wait. `unordered` turns a reason for refusing an operation into an RPC
-//! error.
+//! Serves the shared objects of this shard: submits operations, runs getters on the
+//! [`LiveObjects`], and reads an object's past operations.
 //!
 //! The live objects may lag behind those of other replicas. To rule this out, a replica can
 //! *confirm* its state, which takes a round of the log with a quorum. Afterwards the replica has
@@ -52,12 +46,9 @@ use std::time::{Duration, Instant};
 /// elsewhere.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a read waits for a quorum to confirm that this replica's state is up to date.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The average interval between confirmations in `confirm_refusal`, once the burst is used up.
 const REFUSALS_PAUSE: Duration = Duration::from_millis(500);
-/// The number of confirmations that `confirm_refusal` allows in quick succession.
 const REFUSALS_BURST: u32 = 16;
 
 /// The maximum number of changed keys that a connection's task checks to validate a cached answer.
@@ -67,26 +58,19 @@ const INLINE_CHECK_KEYS_MAX: usize = 512;
 /// The time limit for all getters of one `evaluate_all`, which occupy a thread until the last has
 /// finished.
 const EVALUATE_ALL_TIME_MAX: Duration = Duration::from_millis(250);
-/// The limit on the total size of the answers of one `evaluate_all`, in bytes.
+/// The total size of the answers of one `evaluate_all`, in bytes.
 const EVALUATE_ALL_BYTES_MAX: usize = 2 << 20;
 
-/// The maximum number of pending messages that `failed_replies` examines.
 const PENDING_SCANNED_MAX: usize = 10_000;
-/// The maximum number of failures that `failed_replies` returns.
 const FAILED_LISTED_MAX: usize = 20;
 
-/// Serves the objects of this shard.
 pub(crate) struct Objects {
     node: Node,
-    /// Builds Merkle proofs of the state.
     paths: Arc<Paths>,
-    /// Passes operations to the core, after a trial run if the caller is a guest.
     admission: Admission,
-    /// Recent answers of getters.
     pub(crate) cache: Arc<Cache>,
     replay_lock: tokio::sync::Mutex<()>,
-    /// The state of the rate limit in `confirm_refusal`: the time from which it allows a full burst
-    /// again.
+    /// The time from which the rate limit in `confirm_refusal` allows a full burst again.
     burst_refilled_at: Mutex<Instant>,
 }
 
@@ -144,8 +128,7 @@ impl Objects {
         };
         match tokio::time::timeout_at(context::deadline(), outcome).await {
             Ok(Ok((done, is_guest))) => self.result(done, is_guest),
-            // The core has stopped retrying, or the deadline has passed. `late` tells the client
-            // whether the operation still waits for earlier seqs of its lane.
+            // The core has stopped retrying, or the deadline has passed.
             Ok(Err(Rejected::Core(Unordered::Expired))) | Err(_) => {
                 let state = self.node.handle.live_objects()?.lane(&lane);
                 Err(late(seq, state.map_or(seq, |state| state.next)))
@@ -154,8 +137,6 @@ impl Objects {
         }
     }
 
-    /// Converts the outcome of an operation that has run to the client's reply, or to an error if
-    /// the call failed.
     fn result(&self, done: Done, is_guest: bool) -> Result<schema::OperationResult, RpcError> {
         let Done { id, ordinal, outcome } = done;
         let answer = HexBytes(outcome.map_err(|failure| failed(&failure, ordinal))?);
@@ -169,9 +150,6 @@ impl Objects {
         })
     }
 
-    /// Serves `smt_simulate`: runs a call on the live objects without keeping its effects, and
-    /// returns its outcome and cost. A closed network, where objects' states are private, refuses
-    /// this.
     pub(crate) async fn simulate(
         &self,
         params: schema::SimulateQuery,
@@ -197,7 +175,6 @@ impl Objects {
                 method: params.method,
                 arguments: &params.arguments.0,
                 fuel,
-                // There is no signed operation, and so no expiry.
                 expires_us: 0,
             };
             let tried = live.simulate(attempt, node.time_for_calls_us(&live));
@@ -215,7 +192,6 @@ impl Objects {
         getters::run(LineId::trials(), run).await?
     }
 
-    /// Serves `smt_getOperation`: finds an operation that has run in this shard by its id.
     pub(crate) async fn get_operation(
         &self,
         params: schema::OperationQuery,
@@ -232,7 +208,6 @@ impl Objects {
         self.newest_log().await?.operation_at(ordinal, object).ok_or_else(unknown)
     }
 
-    /// Serves `smt_getOperationAt`: finds an operation of this shard by its ordinal.
     pub(crate) async fn get_operation_at(
         &self,
         params: schema::OrdinalQuery,
@@ -246,8 +221,6 @@ impl Objects {
         })
     }
 
-    /// Serves `smt_getOperations`: returns a page of an object's operations. The page runs
-    /// backwards from the ordinal `before` if that is given, and otherwise forwards from `from`.
     pub(crate) async fn get_operations(
         &self,
         params: schema::OperationsQuery,
@@ -328,7 +301,6 @@ impl Objects {
             (Err(unknown), Some(from)) if unknown.kind == ErrorKind::UnknownObject => {
                 let ran = self.node.handle.live_objects()?.ran();
                 let rest = from.0..ordinal(ran.saturating_add(1), 0);
-                // Look for at least one log entry in `rest` that has an operation of the object.
                 if self.newest_log().await?.positions(object, &rest, 1)?.is_empty() {
                     Err(unknown)
                 } else {
@@ -339,18 +311,15 @@ impl Objects {
         }
     }
 
-    /// Asks the core for the current term, and returns a reader for the stored log.
     async fn newest_log(&self) -> Result<Log, RpcError> {
         Ok(self.log(self.node.ask(|replica, _| replica.log_head().term).await?))
     }
 
-    /// Returns a reader for the stored log. `newest` is the current term.
+    /// `newest` is the current term.
     fn log(&self, newest: Epoch) -> Log {
         Log { handle: self.node.handle.clone(), hrp: self.node.view.hrp(), newest }
     }
 
-    /// Serves `smt_readObject`: calls a getter, and returns its answer with the ordinal of the last
-    /// operation in the state that it read.
     pub(crate) async fn read_object(
         &self,
         params: schema::ReadObject,
@@ -438,7 +407,7 @@ impl Objects {
     /// getter runs only if the cache has no valid answer.
     pub(crate) async fn query(&self, query: Arc<Query>) -> Result<(u64, Arc<Queried>), RpcError> {
         let live = self.node.handle.live_objects()?;
-        if let Some(queried) = self.cache.get(&query, live.journal(), INLINE_CHECK_KEYS_MAX) {
+        if let Some(queried) = self.cache.get(&query, live.change_log(), INLINE_CHECK_KEYS_MAX) {
             return Ok((live.last_ordinal(), queried));
         }
         drop(live);
@@ -453,15 +422,13 @@ impl Objects {
         getters::run(line_id, run).await?
     }
 
-    /// Returns a closure for the getter threads, which takes an answer from the cache or else runs
-    /// the getter.
     fn runner(
         &self,
     ) -> impl Fn(&LiveObjects, Arc<Query>) -> Result<Arc<Queried>, RpcError> + use<> {
         let (clock, cache, cut_us) =
             (self.node.view.clock, self.cache.clone(), self.node.handle.pulse().cut_us);
         move |live, query| {
-            let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
+            let queried = cache.get(&query, live.change_log(), usize::MAX).or_else(|| {
                 // Use the latest of the known times. The shard's time may be ahead of this node's
                 // clock, and a getter must not see a current time that is earlier than a time that
                 // an operation has stored.
@@ -480,8 +447,6 @@ impl Objects {
         }
     }
 
-    /// Serves `smt_getObject`: returns an object's interface, owner, program and balance, and the
-    /// status of its upgrade, scheduled calls and messages.
     pub(crate) async fn get_object(
         &self,
         params: schema::ObjectQuery,
@@ -493,8 +458,7 @@ impl Objects {
             (live.description(&object).ok_or_else(unknown)?, live.instance(&object));
         let hrp = self.node.view.hrp();
         let (mut program, mut owner, mut upgrade, mut upgrade_error) = (None, None, None, None);
-        // `instance` is the registry's record. A built-in object has none, and counts as sealed
-        // (closed to upgrades).
+        // A built-in object has no record in the registry, and counts as sealed.
         let sealed = instance.as_ref().is_none_or(|instance| instance.is_sealed);
         if let Some(instance) = instance {
             program = Some(instance.program.into());
@@ -507,7 +471,6 @@ impl Objects {
             upgrade_error = (!instance.error.is_empty()).then(|| instance.error.into());
         }
         let (balance, scheduled) = (Decimal(live.balance(&object).0), live.scheduled(&object));
-        // Report the scheduled call that has failed most recently, with its next run.
         let schedule_error = live.failing(&object).map(|(last, next_us)| schema::ScheduleError {
             method: last.method,
             failures: last.failures,
@@ -525,8 +488,6 @@ impl Objects {
             description,
             balance,
             scheduled,
-            // Pending messages are those whose replies the object has not processed yet. If there
-            // are many, `reading` keeps the scan from blocking other tasks.
             pending: live.pending(&object),
             failed_replies: Some(node::reading(live.pending(&object) as usize, || {
                 failed_replies(&live, &object, hrp)
@@ -541,8 +502,6 @@ impl Objects {
         })
     }
 
-    /// Serves `smt_getProgram`: returns the WebAssembly module with the given hash from the
-    /// registry.
     pub(crate) async fn get_program(
         &self,
         params: schema::ProgramQuery,
@@ -560,8 +519,6 @@ impl Objects {
         Ok(schema::ProgramReply { module: HexBytes(live.program(&program).ok_or_else(unknown)?) })
     }
 
-    /// Serves `smt_getObjectState`: returns a page of the raw keys and values in an object's live
-    /// state.
     pub(crate) async fn get_object_state(
         &self,
         params: schema::ObjectStateQuery,
@@ -582,7 +539,6 @@ impl Objects {
         Ok(schema::ObjectState { entries, ordinal: Decimal(live.last_ordinal()) })
     }
 
-    /// Serves `smt_getScheduledCalls`: lists the next calls that an object has scheduled.
     pub(crate) async fn get_scheduled_calls(
         &self,
         params: schema::ObjectQuery,
@@ -597,9 +553,9 @@ impl Objects {
         getters::run(LineId::Scans(object), list).await
     }
 
-    /// Serves `smt_replayOperation`: runs a past operation again, and returns the keys that it
-    /// touched with their values before and after. The replay starts from an earlier state that the
-    /// ledger still has in memory, and first runs the operations in between.
+    /// Runs a past operation again, and returns the keys that it touched with their values before
+    /// and after. The replay starts from an earlier state that the ledger still has in memory, and
+    /// first runs the operations in between.
     pub(crate) async fn replay_operation(
         &self,
         params: schema::ReplayQuery,
@@ -704,8 +660,6 @@ impl Objects {
         self.confirm().await
     }
 
-    /// Waits until this replica has run every operation whose outcome any replica has reported
-    /// before this call.
     async fn confirm(&self) -> Result<(), RpcError> {
         // The next network may have changed the object since.
         self.node.check_not_ended()?;
@@ -716,7 +670,7 @@ impl Objects {
             )
         };
         // The handle returns `None` if the replica has stopped, or is paused for lack of disk
-        // space. `Outcome::Core` has the core's answer.
+        // space.
         match tokio::time::timeout(CONFIRM_TIMEOUT, self.node.handle.confirm())
             .await
             .map_err(late)?
@@ -727,8 +681,6 @@ impl Objects {
         }
     }
 
-    /// Serves `smt_getQuota`: returns the storage that a key or object owns and uses in this shard,
-    /// and the price of another unit.
     pub(crate) async fn get_quota(
         &self,
         params: schema::HolderQuery,
@@ -752,8 +704,6 @@ impl Objects {
         })
     }
 
-    /// Serves `smt_getGas`: returns the gas balance that pays for a key or object. For an object,
-    /// it also returns the limits within which the object sponsors members and guests.
     pub(crate) async fn get_gas(
         &self,
         params: schema::HolderQuery,
@@ -774,17 +724,14 @@ impl Objects {
             address: self.node.address_text(&address),
             sponsor: self.node.address_text(&sponsor),
             balance: Decimal(gas.balance),
-            // This is the part of the balance that guests cannot use.
             kept: of_object(live.reserve(&sponsor)),
             member_rate: of_object(gas.rates.member),
             guests_rate: of_object(gas.rates.guests),
             guests_allowance: of_object(guests.map_or(0, |funds| funds.allowance)),
-            // This tells whether scheduled calls are waiting for a refill.
             waits_for_gas: live.waits_for_gas(&address),
         })
     }
 
-    /// Serves `smt_getObjectProof`: returns a Merkle proof for a key of an object's state.
     pub(crate) async fn get_object_proof(
         &self,
         params: schema::ObjectProofQuery,
@@ -799,8 +746,6 @@ impl Objects {
     }
 }
 
-/// Lists the messages that `object` has sent, and whose replies its program has failed to process.
-/// `hrp` is the network's address prefix.
 fn failed_replies(live: &LiveObjects, object: &Address, hrp: Hrp) -> Vec<schema::FailedReply> {
     let failed = |(number, pending): (Seq, Pending)| {
         let ((method, ordinal, kind), to) =
@@ -820,7 +765,6 @@ fn failed_replies(live: &LiveObjects, object: &Address, hrp: Hrp) -> Vec<schema:
         .collect()
 }
 
-/// Returns the first of an object's scheduled calls, as many as fit into one reply.
 fn next_calls(live: &LiveObjects, object: &Address) -> schema::ScheduledCalls {
     let (mut calls, mut bytes) = (Vec::new(), 0usize);
     for call in live.scheduled_calls(object) {

@@ -1,18 +1,7 @@
 //! Submits clients' payments, whichever shards they belong to.
 //!
-//! Payments are grouped by their *home*, the payer's shard. Each group goes to the local replica,
-//! or is forwarded to a replica of its home. The client chooses the *stage* to wait for, such as
-//! `certified`, `final` or `credited` (the payee can spend the money).
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`accounts`], `histories` | balances, credits and account histories of this shard |
-//! | [`epochs`] | everything that this shard has decided, for indexers |
-//! | [`cursor`] | the positions at which clients continue those two lists |
-//! | [`receipts`], `batches` | build receipts from stored batches |
-//! | [`lookup`], [`requests`] | find payments by their ids, and by their request ids |
-//! | [`records`] | proves credits and outcomes with the shard's history |
-//! | [`submit`], `counters` | submit the payments of this shard to the core, and count them |
+//! Payments are grouped by their [home](crate::forwarder::homes), the payer's shard. Each group
+//! goes to the local replica, or is forwarded to a replica of its home.
 
 pub(crate) mod accounts;
 pub(crate) mod batches;
@@ -52,7 +41,6 @@ const _: () = assert!(CALLS_PER_SUBMIT * MAX_PAYMENT_BYTES + 1024 < smt_gossip::
 /// Items of a request by their shards, each with its index in the request.
 type ByShard<T> = BTreeMap<ShardAddress, Vec<(usize, T)>>;
 
-/// The service that accepts payments for any shard, and submits or forwards them.
 pub(crate) struct Payments {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
@@ -61,8 +49,6 @@ pub(crate) struct Payments {
 }
 
 impl Payments {
-    /// Submits one payment, and waits until it reaches the stage `wait` or the request's deadline
-    /// passes.
     pub(crate) async fn submit(&self, payment: HexBytes, wait: WaitFor) -> Outcome {
         self.submit_all(vec![payment], wait).await.pop().unwrap_or_else(|| Err(no_result()))
     }
@@ -82,7 +68,7 @@ impl Payments {
             };
             let home = payment.slot().payer.shard(self.node.level());
             // Remember the home for later queries by id, because an id does not reveal its shard.
-            self.forwarder.homes.note(&payment.id().0.0, home);
+            self.forwarder.homes.remember(&payment.id().0.0, home);
             if wait == WaitFor::Credited {
                 // Only payments to another shard need to wait for their credit. Within one shard,
                 // the money can be spent as soon as the payment is applied.
@@ -107,8 +93,6 @@ impl Payments {
         outcomes
     }
 
-    /// Decodes a signed payment, and makes the checks that need no state, such as that of its
-    /// network.
     fn decode(&self, bytes: &HexBytes) -> Result<Submission, RpcError> {
         let payment = Submission::from(smt_api::convert::signed_payment(bytes)?);
         smt_api::convert::check_payment(
@@ -119,8 +103,6 @@ impl Payments {
         Ok(payment)
     }
 
-    /// Submits payments whose payers are in `home`: locally if this node is a replica of that
-    /// shard, and otherwise by forwarding them in chunks.
     async fn submit_to(
         &self,
         home: ShardAddress,
@@ -141,7 +123,7 @@ impl Payments {
     }
 
     /// Offers the payments whose request ids one replica has found too old to the other replicas of
-    /// their shards, because those may remember more. Updates the outcomes of these payments.
+    /// their shards, because those may remember more.
     async fn retry_too_old(&self, payments: &[HexBytes], outcomes: &mut [Outcome], wait: WaitFor) {
         let is_too_old = |outcome: &Outcome| {
             outcome.as_ref().is_err_and(|error| error.kind == ErrorKind::TooOld)
@@ -173,8 +155,6 @@ impl Payments {
         }
     }
 
-    /// Forwards a chunk of payments to the replicas of `home`, and returns one outcome per payment.
-    /// If the whole call fails, every payment gets its error.
     async fn forward(
         &self,
         home: ShardAddress,
@@ -200,7 +180,7 @@ impl Payments {
             // `overloaded` promises the client that the payment was not accepted. We cannot promise
             // that here, because another replica has also been sent the payment and may have taken
             // it.
-            Err(error) if error.kind == ErrorKind::Overloaded && request.holders() > 1 => {
+            Err(error) if error.kind == ErrorKind::Overloaded && request.recipients() > 1 => {
                 let text =
                     "one replica is full and another has not answered, so the outcome is unknown";
                 Err(RpcError::new(ErrorKind::ShardUnavailable, text))
@@ -210,7 +190,6 @@ impl Payments {
         outcomes.into_iter().map(outcome).collect()
     }
 
-    /// Waits until the final payments among `outcomes` are credited, and updates their outcomes.
     /// `payees` maps the index of each cross-shard payment to its payee's shard and its id.
     async fn wait_credited(
         &self,
@@ -235,7 +214,6 @@ impl Payments {
                 let Ok(submitted) = outcome else { continue };
                 match credited.as_ref().map(|epochs| epochs.get(position).copied().flatten()) {
                     Ok(Some(_)) => submitted.stage = Stage::Credited,
-                    // The deadline has passed. Report a timeout with the stage reached so far.
                     Ok(None) => *outcome = Err(submit::too_late().at_stage(submitted.stage)),
                     // Do not pass the error on as it is. An error such as `overloaded` would tell
                     // the client that the payment was not accepted, but it is already final.
@@ -267,7 +245,6 @@ impl Payments {
     }
 }
 
-/// Returns the error for a reply that does not have one outcome for each payment.
 fn no_result() -> RpcError {
     RpcError::new(ErrorKind::Internal, "the payment has no result")
 }

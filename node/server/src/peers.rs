@@ -1,11 +1,4 @@
-//! Serves the requests of other nodes. There are four kinds: requests for the shard's state or
-//! cuts, calls forwarded for clients, progress reports of a node that is about to take over a seat,
-//! and requests for peers' addresses.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`mailbox`] | runs the calls that one node has forwarded, and keeps their answers until it collects them |
-//! | [`state`] | serves the shard's state |
+//! Serves the requests of other nodes.
 
 mod mailbox;
 mod state;
@@ -21,13 +14,11 @@ use state::StateServer;
 use std::sync::Arc;
 use tokio::runtime::Handle;
 
-/// Answers other nodes from the local replica alone.
 pub(crate) struct Peers {
     router: Arc<Router>,
     state_server: StateServer,
     mailboxes: Arc<Mailboxes>,
-    /// The runtime that serves clients. Forwarded calls run on it too, because they are work for
-    /// clients.
+    /// Forwarded calls run on the runtime that serves clients, because they are work for clients.
     clients: Handle,
 }
 
@@ -41,7 +32,6 @@ impl Peers {
         }
     }
 
-    /// Returns the bytes of memory that are reserved for forwarded calls and their answers.
     pub(crate) fn held_bytes(&self) -> usize {
         self.mailboxes.held_bytes()
     }

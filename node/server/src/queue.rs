@@ -15,11 +15,9 @@ use std::collections::BTreeMap;
 /// Within a class, the order is first in, first out.
 const LIGHT: usize = 4 << 10;
 
-/// The items that wait to be sent to one node.
 pub(crate) struct Queue<T> {
     /// Each item with its length, keyed by its weight class and its arrival number.
     items: BTreeMap<(usize, u64), (usize, T)>,
-    /// The arrival number of the newest item.
     pushed: u64,
 }
 
@@ -36,14 +34,12 @@ impl<T> Queue<T> {
         self.push_weighted(bytes, bytes, item);
     }
 
-    /// Adds an item that occupies `bytes` in a message, and whose priority depends on `weight`.
     pub(crate) fn push_weighted(&mut self, bytes: usize, weight: usize, item: T) {
         self.pushed = self.pushed.wrapping_add(1);
         self.items.insert((class(weight), self.pushed), (bytes, item));
     }
 
     /// Removes the newest item of the heaviest class, if that class is above the class of `weight`.
-    /// The caller drops the item to free memory for a lighter one.
     pub(crate) fn pop_heavier_than(&mut self, weight: usize) -> Option<T> {
         Some(
             self.items.last_entry().filter(|heaviest| heaviest.key().0 > class(weight))?.remove().1,
@@ -66,7 +62,6 @@ impl<T> Queue<T> {
     }
 }
 
-/// Returns the class of a weight: the weight rounded up to a power of two, and at least `LIGHT`.
 fn class(weight: usize) -> usize {
     weight.max(LIGHT).checked_next_power_of_two().unwrap_or(usize::MAX)
 }

@@ -4,12 +4,9 @@
 //! otherwise forwards the request to a replica of the right shard. That replica answers from its
 //! own data, and never forwards the request again.
 //!
-//! Most routing is generated from the *method table*, the macro `for_each_method!` of `smt-api`.
-//! The table specifies which parameter of a request determines its shard, called its *home*.
-//! Methods that the table marks as `Custom` are routed by hand-written functions instead.
-//!
-//! The router also enforces access on a *closed* network, where only an object's owner may see the
-//! object's state and operations.
+//! Most routing is generated from the method table, the macro `for_each_method!` of `smt-api`. The
+//! table specifies which parameter of a request determines its shard. Methods that the table marks
+//! as `Custom` are routed by hand-written functions instead.
 
 pub(crate) mod access;
 
@@ -81,7 +78,6 @@ pub(crate) struct Router {
 }
 
 impl Router {
-    /// Creates all services of the node `local`, and connects them to each other.
     pub(crate) fn new(local: &Node, faucet: Faucet) -> Router {
         let (node, forwarder) = (|| local.clone(), Arc::new(Forwarder::new(local.clone())));
         let forward = || forwarder.clone();
@@ -161,11 +157,9 @@ impl Router {
             }
             Ok(reply)
         };
-        // `guard` makes the check of whether this node is too far behind.
         self.node.guard::<M>(answer).await
     }
 
-    /// Answers a method here if this node `can_answer` for `shard`, and forwards it otherwise.
     async fn answer_in<M: Local>(
         &self,
         shard: ShardAddress,
@@ -205,7 +199,6 @@ impl Router {
         answer: Result<M::Reply, RpcError>,
     ) -> Result<M::Reply, RpcError> {
         match answer {
-            // `|_| 0` means that no reply leaves out epochs, so the first successful one is used.
             Err(pruned) if pruned.kind == ErrorKind::Pruned => self
                 .forwarder
                 .ask_for_longest_past(shard, &Request::of::<M>(params), |_| 0)
@@ -215,8 +208,8 @@ impl Router {
         }
     }
 
-    /// Routes `smt_getReceipt`. A follower normally forwards it, because it has no votes from which
-    /// to build a receipt. But it answers itself if its archive may have the payment.
+    /// A follower normally forwards `smt_getReceipt`, because it has no votes from which to build a
+    /// receipt. But it answers itself if its archive may have the payment.
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let shard = params.id.shard(self).await?;
         let can_answer = if self.node.handle.lineage.may_have(&PaymentId::from(params.id).0) {
@@ -228,8 +221,6 @@ impl Router {
         self.retry_if_pruned::<methods::GetReceipt>(shard, &params, answer).await
     }
 
-    /// Routes `smt_getHistoryReceipt` to the shard of the account, and there to a replica with an
-    /// archive if the entry has been pruned.
     async fn get_history_receipt(
         &self,
         params: schema::RecordQuery,
@@ -240,22 +231,18 @@ impl Router {
         self.retry_if_pruned::<methods::GetHistoryReceipt>(shard, &params, answer).await
     }
 
-    /// Routes `smt_getEpochs`, which lists the transactions of a shard's epochs. If they have been
-    /// pruned in another shard, it looks for a replica with an archive. For its own shard, a node
-    /// gives nobody's word but its own.
+    /// If the epochs have been pruned in another shard, it looks for a replica with an archive. For
+    /// its own shard, a node gives nobody's word but its own.
     async fn get_epochs(&self, params: schema::EpochsQuery) -> Result<schema::EpochRows, RpcError> {
         let shard = epochs::shard_of(&self.node, &params)?;
         if self.node.is_in(shard) {
             return self.answer_here::<methods::GetEpochs>(params).await;
         }
-        // A `waiting` request may wait at the replica until the client's deadline.
         let request = Request::waiting(methods::GetEpochs::NAME, &params);
         let answer = self.forwarder.ask_shard(shard, &request).await;
         self.retry_if_pruned::<methods::GetEpochs>(shard, &params, answer).await
     }
 
-    /// Routes `smt_submitTransactions`: submits each payment to its payer's shard, and waits for
-    /// the requested stage or the timeout. Returns one outcome per payment.
     async fn submit_transactions(
         &self,
         params: schema::SubmitTransactions,
@@ -310,7 +297,6 @@ impl Router {
         let signed = signed_operation(&operation, MAX_OPERATION_BYTES)?;
         match signed.operation.object.shard(self.node.level()) {
             shard if self.node.is_replica_of(shard) => {
-                // `operate` submits the operation here. `guard` reports if this node is behind.
                 self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await
             }
             shard => {
@@ -321,8 +307,6 @@ impl Router {
         }
     }
 
-    /// Routes `smt_getOutcome`, which reports how an object has handled a payment to it, to the
-    /// object's shard. A forwarded call can wait there until the request's deadline.
     async fn get_outcome(
         &self,
         params: schema::OutcomeQuery,
@@ -345,7 +329,6 @@ impl Router {
         }
     }
 
-    /// Routes `smt_getAccount` to a replica of the account's shard, which has the live state.
     async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
         let shard = self.node.home(&params.address)?;
         match self.answer_in::<methods::GetAccount>(shard, LIVE, params.clone()).await {
@@ -358,8 +341,6 @@ impl Router {
         }
     }
 
-    /// Routes `smt_getRequests` to a replica of the payer's shard, and to the others for the ids that
-    /// are too old for it.
     async fn get_requests(
         &self,
         params: schema::RequestsQuery,
@@ -370,8 +351,7 @@ impl Router {
         Ok(reply)
     }
 
-    /// Routes `smt_getAccountHistory`. It also remembers the shards of the listed payments, because
-    /// the client may look them up next.
+    /// Remembers the shards of the listed payments, because the client may look them up next.
     async fn get_account_history(
         &self,
         params: schema::AccountHistory,
@@ -397,7 +377,7 @@ impl Router {
                 .home(&entry.counterparty)
                 .ok()
                 .filter(|_| entry.direction == schema::Direction::In);
-            self.forwarder.homes.note(&entry.id.0, payer.unwrap_or(shard));
+            self.forwarder.homes.remember(&entry.id.0, payer.unwrap_or(shard));
         }
         Ok(history)
     }
@@ -422,8 +402,7 @@ impl Router {
         self.answer_in::<M>(shard, LIVE, params).await
     }
 
-    /// Routes `smt_getActivity`, which reports recent throughput and latency. If the request names
-    /// no shard, it merges the answers of all shards in this node's district.
+    /// If the request names no shard, it merges the answers of all shards in this node's district.
     async fn get_activity(
         &self,
         params: schema::ActivityQuery,
@@ -456,7 +435,6 @@ impl Router {
         params: M::Params,
     ) -> Result<M::Reply, RpcError> {
         let ask = |shard| self.answer_in::<M>(shard, LIVE, params.clone()).boxed();
-        // The caveat is a warning for the error message, if the search covers only some shards.
         let (found, caveat) = match home {
             Some(home) => (ask(home).await.map_err(|error| vec![error]), String::new()),
             None => (self.forwarder.search(None, ask).await, self.forwarder.homes.caveat()),
@@ -471,7 +449,6 @@ impl Router {
         })
     }
 
-    /// Looks up an operation by its id in this node's own shard.
     async fn get_operation(
         &self,
         params: schema::OperationQuery,
@@ -485,8 +462,7 @@ impl Router {
         self.objects.get_operation(params).await
     }
 
-    /// Serves `smt_getTrace`. On a closed network, the lookup of its call admits only the caller
-    /// and the object's owner.
+    /// On a closed network, the lookup of the call admits only the caller and the object's owner.
     async fn get_trace(&self, params: schema::TraceQuery) -> Result<schema::Trace, RpcError> {
         let shard = self.node.home(&params.object)?;
         let call = if let Some(id) = params.id {
@@ -508,12 +484,12 @@ impl Router {
         call: &'a Call,
         is_guest: bool,
     ) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
-        let (method, row) = (call.method.as_str(), methods::find(&call.method));
+        let (method, spec) = (call.method.as_str(), methods::find(&call.method));
         // Peers that are not replicas may call only what a follower needs to serve its clients.
         // That excludes proofs of payments, each of which may read a whole epoch.
         let is_for_followers = forwarded::FOR_FOLLOWERS.contains(&method)
-            || row.is_some_and(|row| row.forwarding == Forwarding::Followers);
-        match row {
+            || spec.is_some_and(|spec| spec.forwarding == Forwarding::Followers);
+        match spec {
             _ if is_guest && !is_for_followers => {
                 std::future::ready(Err(not_served(method))).boxed()
             }
@@ -525,12 +501,10 @@ impl Router {
     /// Answers a call that only nodes make, and that is therefore not in the method table.
     async fn serve_internal(&self, method: &str, params: &[u8]) -> Result<Vec<u8>, RpcError> {
         match method {
-            // Submit payments of the calling node's clients, with this replica as their gateway.
             forwarded::SUBMIT => {
                 let params = Submit::from_bytes(params, REQUEST_BYTES_MAX).map_err(malformed)?;
                 success(&self.gateway.submit_forwarded(params).await?)
             }
-            // Submit an operation and wait for its result. `guard` reports if this node is behind.
             forwarded::OPERATE => {
                 let signed = signed_operation(&HexBytes(params.to_vec()), MAX_OPERATION_BYTES)?;
                 success(
@@ -540,31 +514,19 @@ impl Router {
                         .await?,
                 )
             }
-            // Sign what became of a call, for a replica that collects a verdict.
             forwarded::FINDING => success(&self.objects.serve_finding(parse(params)?).await?),
             forwarded::STEPS => success(&self.tracer.serve(parse(params)?).await?),
-            // Run a watched getter, and also return which keys it has read.
             forwarded::EVALUATE => success(&self.objects.evaluate(decode(text(params)?)?).await?),
-            // Run several getters on one state.
             forwarded::EVALUATE_ALL => success(&self.objects.evaluate_all(parse(params)?).await?),
-            // Wait for new log entries, and return the keys that they have changed.
             forwarded::CHANGES => success(&self.feeds.serve_changes(parse(params)?).await?),
-            // Wait until this replica's counters of activity differ from those that the caller
-            // knows.
             forwarded::ACTIVITY => success(&self.feeds.serve_activity(parse(params)?).await?),
-            // List the recent payments for which this replica was the gateway, with their
-            // latencies.
             forwarded::TIMED => success(&self.monitor.gateway_activity().await),
-            // Return the latency of one such payment.
             forwarded::TIME_TO_FINAL => success(&self.monitor.time_to_final(&parse(params)?)),
-            // List this node's recursive proofs of a triangle.
             forwarded::PROVEN => success(&self.proof_exchange.list_proofs(&parse(params)?)?),
-            // Return payments' receipts from this replica's own records.
             forwarded::RECEIPTS => {
                 success(&self.receipts.for_replica(decode(text(params)?)?).await)
             }
-            // Return the epoch in which a payment from another shard was credited here. A node that
-            // is behind cannot tell that it was not credited, and fails instead.
+            // A node that is behind cannot tell that a payment was not credited, and fails instead.
             forwarded::CREDITED => {
                 let epoch = self.accounts.credited_epoch(&parse::<Hex32>(params)?.into()).await;
                 if epoch.is_none() {
@@ -572,8 +534,6 @@ impl Router {
                 }
                 success(&epoch.map(|epoch| epoch.0))
             }
-            // Wait until such payments are credited or the deadline passes, and return their
-            // epochs.
             forwarded::WAIT_CREDITED => {
                 self.node.check_fresh()?;
                 let ids = decode::<schema::ByIds>(text(params)?)?.ids;
@@ -589,16 +549,13 @@ impl Router {
     }
 }
 
-/// A test of whether a node has the data of a shard that a method needs.
 type CanAnswer = fn(&Node, ShardAddress) -> bool;
 /// The test for methods that need the live state, which only the shard's replicas have.
 const LIVE: CanAnswer = Node::is_replica_of;
 /// The test for methods that need only decided cuts, which the shard's followers have too.
 const CUTS: CanAnswer = Node::is_in;
 
-/// A method that the local replica can answer.
 trait Local: Access {
-    /// Calls the service that computes the reply. `Router::answer_here` adds the checks.
     fn answer(
         router: &Router,
         params: Self::Params,
@@ -614,7 +571,6 @@ pub(crate) trait Routed: MethodDef {
     ) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
 }
 
-/// Implements a function of [`Local`] or of [`Routed`] for some methods.
 macro_rules! implement {
     (
         $trait:ident::$function:ident($router:ident, $params:ident)
@@ -745,7 +701,7 @@ impl Home for ShardWord {
     }
 }
 
-/// A payment id. Its shard is found by looking the payment up.
+/// A payment's shard is found by looking its id up.
 impl Home for Hex32 {
     async fn shard(&self, router: &Router) -> Result<ShardAddress, RpcError> {
         router.node.shard(&router.lookup.find(*self, Search::EveryReplica).await?.shard)
@@ -753,8 +709,7 @@ impl Home for Hex32 {
 }
 
 /// Implements the routing of a method. The second argument is the column of the method table that
-/// says how a request names its shard. With `Own`, the called node answers. With `Live` and `Cuts`,
-/// the given field of the request determines the shard.
+/// says how a request names its shard.
 macro_rules! route {
     ($def:ident, Custom) => {};
     ($def:ident, Own) => {
@@ -827,7 +782,6 @@ fn malformed(error: impl ToString) -> RpcError {
     RpcError::new(ErrorKind::InvalidParams, error.to_string())
 }
 
-/// Returns the error for a forwarded method that is unknown, or not allowed for the calling node.
 fn not_served(method: &str) -> RpcError {
     RpcError::new(
         ErrorKind::UnknownMethod,
@@ -835,13 +789,11 @@ fn not_served(method: &str) -> RpcError {
     )
 }
 
-/// Encodes the reply to a forwarded call as a `Result::Ok` in JSON.
 fn success(reply: &impl Serialize) -> Result<Vec<u8>, RpcError> {
     serde_json::to_vec(&Ok::<_, ()>(reply))
         .map_err(|error| RpcError::new(ErrorKind::Internal, error.to_string()))
 }
 
-/// Encodes the error of a forwarded call as a `Result::Err` in JSON.
 pub(crate) fn failure(error: &RpcError) -> Vec<u8> {
     serde_json::to_vec(&Err::<(), _>(error)).unwrap_or_default()
 }

@@ -1,5 +1,4 @@
-//! Determines which seats of the committee have signed recently. The commands `status` and
-//! `seat status`, the explorer, the metrics and the log all use this result, so they agree.
+//! Determines which seats of the committee have signed recently.
 //!
 //! "Recently" is measured by the clock and not in epochs, because epochs do not advance in a dead
 //! shard. Being connected does not count as signing: a replica that has lost its store stays
@@ -21,8 +20,8 @@ pub struct Signing {
     pub signs: bool,
 }
 
-/// Returns the signing state of all seats of the node's shard. The list is empty on a follower,
-/// which receives only the signatures of a quorum and so cannot judge the other seats.
+/// The list is empty on a follower, which receives only the signatures of a quorum and so cannot
+/// judge the other seats.
 pub(crate) fn of_seats(node: &Node) -> Vec<Signing> {
     let (signed_us, now_us) = (node.handle.status().signed_us, node.view.clock.now());
     let judge = |seat: NodeId| {
@@ -42,7 +41,6 @@ pub(crate) fn of_seats(node: &Node) -> Vec<Signing> {
         .collect()
 }
 
-/// Returns the maximum age, in microseconds, at which a signature still counts as recent.
 pub(crate) fn silence_max_us(node: &Node) -> u64 {
     freshness::age_max_us(u64::from(node.view.genesis.epoch_ms).saturating_mul(1_000))
 }

@@ -1,12 +1,4 @@
-//! Serves the RPC methods that describe this node and its peers, such as `smt_nodeInfo`. The
-//! submodules provide the rest of what operators monitor.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | `health`, [`measure`] | determine the node's health, and collect its metrics |
-//! | [`changes`] | log changes of readiness, peers and seats |
-//! | [`seats`], [`genesis`] | report the node's committee, and serve the genesis |
-//! | [`activity`], `reused` | list the newest payments and operations, and cache that list briefly |
+//! Serves the RPC methods that describe this node and its peers, such as `smt_nodeInfo`.
 
 pub(crate) mod activity;
 pub(crate) mod changes;
@@ -36,19 +28,15 @@ use smt_types::message::NodeId;
 use smt_types::{Budgets, Lamport, ReplicaIndex};
 use std::sync::Arc;
 
-/// Describes this node and its peers.
 pub(crate) struct Status {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
     pub(crate) disk: Arc<DiskWatch>,
-    /// The description of this node's faucet, if it runs one.
     pub(crate) faucet: Option<schema::FaucetInfo>,
-    /// The endpoint of the network's faucet, if this node has none.
     pub(crate) faucet_url: Option<String>,
 }
 
 impl Status {
-    /// Serves `smt_nodeInfo`: this node's identity, network and current condition.
     pub(crate) async fn node_info(&self, _: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
         let (view, node) = (&self.node.view, self.node.id());
         // Ask the core for the budgets. The copy of the objects' state that the core publishes also
@@ -86,14 +74,12 @@ impl Status {
             limits: self.limits_info(budgets),
             faucet: self.faucet.clone(),
             faucet_url: self.faucet_url.clone(),
-            // This is the address of the shard's built-in key-value table.
             object: text(built_in(node.shard)),
             registry: text(registry_of(node.shard)),
         })
     }
 
-    /// Serves `smt_getTime`: returns the current time of this node's shard. The request's object is
-    /// used only to route the call to that shard.
+    /// The request's object is used only to route the call to its shard.
     pub(crate) async fn get_time(
         &self,
         _: schema::ObjectQuery,
@@ -101,22 +87,18 @@ impl Status {
         Ok(schema::ShardTime { time_us: Decimal(self.node.shard_time_us()) })
     }
 
-    /// Returns the identity of the network and of this node, and the current time. The endpoint
-    /// checks what clients have signed, such as logins, against these values.
     pub(crate) fn realm(&self) -> Realm {
         Realm {
             network: self.node.view.genesis.network,
             genesis_hash: self.node.view.genesis_hash,
             is_closed: self.node.view.genesis.is_closed(),
             node: blake3::hash(&self.node.handle.swarm().local_peer().to_bytes()).into(),
-            // This is our clock, corrected by its offset from the peers' clocks.
             time_us: self.node.peers_time_us(),
             shard: self.node.id().shard,
             shard_time_us: self.node.shard_time_us(),
         }
     }
 
-    /// Describes the shard's budgets, and its prices if the network has any, for `smt_nodeInfo`.
     fn limits_info(&self, budgets: Budgets) -> schema::LimitsInfo {
         let (genesis, shard) = (&self.node.view.genesis, self.node.id().shard);
         let prices =
@@ -137,8 +119,7 @@ impl Status {
         }
     }
 
-    /// Collects the facts from which the node's health is derived. It does not wait for the core
-    /// thread, but reads only values that are already published.
+    /// Does not wait for the core thread, but reads only values that are already published.
     pub(crate) fn health_inputs(&self) -> HealthInputs {
         let follows = self.node.id().is_follower();
         HealthInputs {
@@ -149,15 +130,12 @@ impl Status {
             behind: self.node.behind(),
             reachable: self.node.connected_replicas().len(),
             seats: signing::of_seats(&self.node),
-            // A follower needs one replica of its shard.
             quorum: if follows { 1 } else { self.node.quorum() },
             follows,
             disk_free_bytes: self.disk.disk_free_bytes(),
         }
     }
 
-    /// Serves `smt_getReplica`: returns the `smt_nodeInfo` of any replica of the network,
-    /// connecting to its shard first if necessary.
     pub(crate) async fn get_replica(
         &self,
         params: schema::ReplicaQuery,
@@ -171,7 +149,6 @@ impl Status {
         self.forwarder.ask_replica(node, &Request::of::<GetNodeInfo>(&schema::Empty {})).await
     }
 
-    /// Serves `smt_getPeers`: lists this node's peers and the state of each connection.
     pub(crate) async fn get_peers(&self, _: schema::Empty) -> Result<schema::Peers, RpcError> {
         let view = &self.node.view;
         let status = self.node.handle.swarm().peers();
@@ -197,19 +174,16 @@ impl Status {
         Ok(schema::Peers { peers: peers.collect() })
     }
 
-    /// Serves `smt_getBootnodes`: returns signed records with the network addresses of replicas in
-    /// this node's district, through which a new node can join.
+    /// Returns the signed addresses of replicas in this node's district, through which a new node
+    /// can join.
     pub(crate) async fn get_bootnodes(
         &self,
         _: schema::Empty,
     ) -> Result<schema::Bootnodes, RpcError> {
-        // `None` selects the first page of records.
         let records = self.node.view.records.page(district(self.node.id().shard), None);
         Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
     }
 
-    /// Serves `smt_getDevelopmentAccounts`: lists the funded test accounts of a development
-    /// network.
     pub(crate) async fn get_development_accounts(
         &self,
         _: schema::Empty,

@@ -1,6 +1,5 @@
-//! Runs clients' subscriptions. A client subscribes to a *topic*, such as an account or a payment,
-//! and a task then sends it that topic's events. Between events, the task sleeps until a
-//! [feed](crate::feeds), which is a stream of notifications about one shard, reports a change.
+//! Runs clients' subscriptions. A client subscribes to a [`Topic`], and a task then sends it that
+//! topic's events. Between events, the task sleeps until a [feed](crate::feeds) reports a change.
 //!
 //! A subscription must not silently miss events while its shard makes progress. So the node ends it
 //! with the reason `behind` in two cases. Either its events come from this node's own state, and
@@ -45,15 +44,12 @@ const LOOKUP_PAUSE: Duration = Duration::from_millis(100);
 /// The longest time for which one replica is believed that an account has not changed.
 const CONFIRM_INTERVAL: Duration = Duration::from_secs(3);
 
-/// The minimum time between two searches for new operations of an object.
 const SCAN_PAUSE: Duration = Duration::from_millis(20);
 
-/// Interval at which the node checks whether it is behind, for all subscriptions together.
 const BEHIND_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Wraps `result` so that `?` ends the subscription only for the errors `behind` and
-/// `shard_unavailable`. These become the outer error. Any other result, success or error, is
-/// returned inside `Ok` for the caller to handle.
+/// `shard_unavailable`.
 fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, RpcError> {
     match result {
         Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => {
@@ -63,14 +59,11 @@ fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, 
     }
 }
 
-/// The subscriptions of all clients.
 pub(crate) struct Subscriptions {
     node: Node,
     router: Arc<Router>,
-    /// Serves the subscriptions to getters.
     answers: Arc<Answers>,
     lookups: AtomicUsize,
-    /// Notified while this node is behind, to end the subscriptions that use its state.
     fell_behind: Notify,
 }
 
@@ -80,13 +73,10 @@ impl Subscriptions {
         Subscriptions { node, router, answers, lookups: 0.into(), fell_behind: Notify::new() }
     }
 
-    /// Returns the number of times that subscriptions have checked for new events, for the metrics.
     pub(crate) fn lookups(&self) -> usize {
         self.lookups.load(Ordering::Relaxed).wrapping_add(self.answers.runs.load(Ordering::Relaxed))
     }
 
-    /// Whenever this node is behind, ends the subscriptions whose events come from its own state.
-    /// Runs until the task is aborted.
     pub(crate) async fn end_while_behind(self: Arc<Self>) {
         loop {
             if self.node.behind().is_some() {
@@ -97,8 +87,8 @@ impl Subscriptions {
     }
 
     /// Validates a request, and spawns the task that sends the topic's events to `sink`. The task's
-    /// CPU time is charged to the client. On a *closed* network, where objects are private, only an
-    /// object's owner may subscribe to its operations.
+    /// CPU time is charged to the client. On a closed network, only an object's owner may subscribe
+    /// to its operations.
     pub(crate) async fn start(
         self: &Arc<Self>,
         request: schema::Subscribe,
@@ -178,7 +168,6 @@ impl Subscriptions {
                 let next = request.from.unwrap_or(self.operations(end).await?.next);
                 (is_here, async move { this.follow_object(object, next, &events).await }.boxed())
             }
-            // This topic sends a getter's answer whenever it changes.
             Topic::Answer => {
                 let call = request.address.zip(request.method).zip(request.arguments);
                 let ((object, method), arguments) =
@@ -197,7 +186,6 @@ impl Subscriptions {
             }
         };
         if uses_local_state {
-            // Refuse the subscription if this node is already behind.
             self.node.check_fresh()?;
         }
         let payer = context::payer()
@@ -229,8 +217,6 @@ impl Subscriptions {
         let mut feeds: Vec<_> =
             near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
         loop {
-            // Ask each shard for the payment. If it is final, also ask the payee's shard
-            // whether it has been credited.
             let found = self
                 .counted_lookup(|| {
                     self.router.lookup.find_with_credit(id.into(), Search::EachShard)
@@ -255,8 +241,7 @@ impl Subscriptions {
                     epoch: found.epoch.filter(|_| rank(stage) >= rank(Stage::Final)),
                     credited_epoch: found.credited_epoch.filter(|_| stage == Stage::Credited),
                 };
-                // `rank` orders the stages by progress. Only rejected, void and expired payments
-                // rank above `Proven`.
+                // Only rejected, void and expired payments rank above `Proven`.
                 let has_failed = rank(found.stage) > rank(Stage::Proven);
                 let reached = match found.stage {
                     _ if found.credited_epoch.is_some() => Stage::Credited,
@@ -304,8 +289,6 @@ impl Subscriptions {
         Box::pin(lookup())
     }
 
-    /// Sends the headers of `shard`, starting at the epoch `from` if given, until the subscription
-    /// ends or this node stops.
     async fn follow_epochs(
         &self,
         shard: ShardAddress,
@@ -319,7 +302,6 @@ impl Subscriptions {
         Ok(())
     }
 
-    /// Returns whether lookups in `shard` go to replicas that may be Byzantine.
     fn needs_majority(&self, shard: ShardAddress) -> bool {
         !self.node.is_replica_of(shard) && self.router.forwarder.may_lie(shard)
     }
@@ -338,8 +320,6 @@ impl Subscriptions {
         majority::confirmed_page(pages).ok_or_else(majority::missing)
     }
 
-    /// Asks the replicas of `shard` for an account, and returns the median of their replies, which
-    /// lies between two honest ones.
     async fn median_account(
         &self,
         shard: ShardAddress,
@@ -404,8 +384,7 @@ impl Subscriptions {
         }
     }
 
-    /// Sends each operation of an object in order, from the ordinal `next` on. Nothing is left out:
-    /// operations are read from the log.
+    /// Sends each operation of an object in order, from the ordinal `next` on.
     async fn follow_object(
         &self,
         object: AddressText,

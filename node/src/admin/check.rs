@@ -3,9 +3,8 @@
 //! The steps run in this order. A step is skipped if an earlier failure makes it pointless.
 //!
 //! 1. *store*: checks the version file, and which replica the store belongs to.
-//! 2. *log*: checks that RocksDB's write-ahead log has lost no synced writes. [`smt_store`] records
-//!    how far the log was synced for that purpose.
-//! 3. *tables*: reads each key-value pair (*row*) once, which makes RocksDB verify its checksums.
+//! 2. *log*: checks that RocksDB's write-ahead log has lost no synced writes.
+//! 3. *tables*: reads each row once, which makes RocksDB verify its checksums.
 //! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest
 //!    snapshot header.
 //! 5. *seats*: verifies that each shard's hand-overs form a chain from its genesis committee. This
@@ -52,7 +51,7 @@ pub(super) struct Check {
 }
 
 impl Check {
-    /// Checks the store and prints the findings. The exit code is 1 if any step has found a fault.
+    /// The exit code is 1 if any step has found a fault.
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let Check { state, genesis, json } = self;
         let findings = check(state, genesis)?;
@@ -87,7 +86,6 @@ pub struct Finding {
 /// The description of a step's result: `Ok` if the step passed, `Err` if it found a fault.
 type StepResult = Result<String, String>;
 
-/// Appends the result of the step named `part` to `findings`. Returns whether the step passed.
 fn record_finding(findings: &mut Vec<Finding>, part: &'static str, outcome: StepResult) -> bool {
     let sound = outcome.is_ok();
     findings.push(Finding { part, sound, text: outcome.unwrap_or_else(|text| text) });
@@ -103,7 +101,6 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
     let (network, genesis_hash) =
         network_of(&read_genesis(genesis)?).context("the genesis file")?;
     let mut findings = Vec::new();
-    // `examine` locks the store and opens it read-only.
     let examined = match Store::examine(state, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 4)) {
         Ok(examined) => examined,
         Err(error @ (StoreError::Locked { .. } | StoreError::Missing { .. })) => {
@@ -122,8 +119,8 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
         "store",
         owner.map(|node| format!("of replica {node}, genesis {genesis_hash}")),
     );
-    // A *tear* is an incomplete write in the write-ahead log. If intact records follow it
-    // (`behind`), the node must remove them before the remaining steps can run.
+    // If intact records follow an incomplete write (`behind`), the node must remove them before the
+    // remaining steps can run.
     let log = match &tear {
         None => "complete".to_owned(),
         Some(tear) => format!(
@@ -148,7 +145,6 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
     Ok(findings)
 }
 
-/// Formats an error and its causes as one line.
 fn format_error(error: &(dyn std::error::Error + 'static)) -> String {
     let causes = std::iter::successors(Some(error), |error| error.source());
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
@@ -258,7 +254,6 @@ fn check_contents(
             newest.state
         ))
     };
-    // `audit_objects` also checks the objects' quotas, deposits and balances.
     record_finding(
         findings,
         "state",
@@ -281,8 +276,7 @@ fn check_contents(
     }
 }
 
-/// Runs the step *seats*: verifies the hand-overs of all shards. Returns `None` if the store has no
-/// hand-overs.
+/// Returns `None` if the store has no hand-overs.
 fn check_hand_overs(disk: &Disk, network: &Network) -> Option<StepResult> {
     let mut sound = 0usize;
     for genesis in &network.committees {
@@ -381,8 +375,6 @@ fn check_headers(
     Ok(describe_chain(certified, top, "genesis"))
 }
 
-/// Describes an intact chain of headers from the epoch `top` back to `end`. `certified` is the
-/// epoch whose signatures were verified.
 fn describe_chain(certified: Option<Epoch>, top: Epoch, end: &str) -> String {
     let by = certified.map_or("none is certified yet".to_owned(), |epoch| {
         format!("a quorum has signed that of {epoch}")

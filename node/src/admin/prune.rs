@@ -27,8 +27,7 @@ use std::sync::Arc;
 /// The size of the block cache and write buffers, in bytes.
 const CACHE_BYTES: usize = 128 << 20;
 
-/// Database rows are deleted in small commits, called *slices*. This is the number of slices
-/// between two progress reports.
+/// The number of commits between two progress reports.
 const REPORT_SLICES: u64 = 4096;
 
 #[derive(Debug, Args)]
@@ -48,11 +47,8 @@ pub(super) struct Prune {
 }
 
 impl Prune {
-    /// Prunes a copy of the store, replaces the original with it, and prints the sizes before and
-    /// after.
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let Prune { state, genesis, retain_epochs, .. } = self;
-        // Refuse to keep fewer epochs than a node needs.
         check_retained(*retain_epochs)
             .map_err(|broken| anyhow!("--retain-epochs {retain_epochs}: {}", broken.rule))?;
         ensure!(*retain_epochs > 0, "--retain-epochs 0 would delete nothing");
@@ -125,7 +121,6 @@ impl Prune {
     }
 }
 
-/// Returns the epoch and the root of a store's state.
 fn epoch_and_root(node: NodeId, store: &Arc<Store>) -> anyhow::Result<(Epoch, Digest)> {
     let ledger = ShardLedger::open(node.shard, &Disk::new(store.clone()))?;
     Ok((ledger.epoch(), ledger.state_root()))
@@ -140,7 +135,6 @@ fn delete_old(
     retained: u64,
 ) -> anyhow::Result<Epoch> {
     let mut disk = Disk::new(store.clone());
-    // The horizon is the boundary before which rows are deleted.
     let horizon = Horizon::new(&disk, node.shard, decided, retained);
     let (mut pruner, mut rows, mut slices) = (Pruner::new(node.shard), 0usize, 0u64);
     loop {

@@ -1,12 +1,12 @@
 //! `smt-node seat`, `smt-node rules` and `smt-node budgets`: how operators change their shard's
 //! keys, rules and budgets.
 //!
-//! A change takes effect once the operators of a quorum have approved it. Each operator talks only
-//! to their own node. An approval is a file in that node's state directory
-//! ([`smt_replica::seat::approvals`]), and the node passes it on to the committee.
+//! A change takes effect once the operators of a quorum have approved it. An approval is a file in
+//! that node's state directory ([`smt_replica::seat::approvals`]), and the node passes it on to the
+//! committee.
 //!
-//! New keys for a seat begin with a *request*, a file with the new public keys. Operators
-//! authenticate it by the key's short *fingerprint*, which they get over a separate channel.
+//! New keys for a seat begin with a request, a file with the new public keys. Operators
+//! authenticate it by the key's fingerprint, which they get over a separate channel.
 
 pub(crate) mod node;
 pub(super) mod shard;
@@ -251,8 +251,8 @@ impl BudgetsCommand {
 const UNCHANGED: &str = "Nothing was changed. To approve,";
 
 impl Approve {
-    /// Checks a request for a seat and prints what it would change. Approves it only if the
-    /// operator has confirmed it, and has explicitly allowed replacing a seat that still signs.
+    /// Approves the request only if the operator has confirmed it, and has explicitly allowed
+    /// replacing a seat that still signs.
     fn run(&self) -> anyhow::Result<()> {
         let (request, node) = (Request::read(&self.request)?, OwnNode::find(&self.own.state)?);
         let (shard, file) = (&node.shard, self.request.display());
@@ -287,7 +287,6 @@ impl Approve {
     }
 }
 
-/// Generates new keys for a seat, and writes the key file and the public request.
 fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> {
     let (network, genesis_hash) = network_of(&read_genesis(genesis_file)?)?;
     let has_seat =

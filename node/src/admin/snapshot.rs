@@ -2,7 +2,7 @@
 //! store from such a file.
 //!
 //! An export reads either from running replicas, by state sync, or from the store of a stopped
-//! node. It writes to a temporary file ending in `.part`, which is renamed once it is complete.
+//! node.
 
 use crate::run::replica_files::ReplicaFiles;
 use crate::run::settings::bootnode;
@@ -11,7 +11,7 @@ use clap::{Args, Subcommand};
 use smt_base::clock::Clock;
 use smt_base::output::{self, say};
 use smt_base::process;
-use smt_consensus::{Column, Ledger as _, Roster, links, stored};
+use smt_consensus::{Column, Ledger as _, Roster, channels, stored};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
 use smt_ledger::snapshot::{Coverage, Outbox};
 use smt_replica::caches::{CACHE_MIB, CacheSizes};
@@ -122,8 +122,8 @@ impl SnapshotCommand {
     }
 }
 
-/// Reads the genesis and the node's identity. The node is the replica with the key file `keys`, or
-/// a follower of `shard` if there is no key file.
+/// Reads the files of the replica with the key file `keys`, or of a follower of `shard` if there is
+/// no key file.
 fn read_node_files(
     genesis: &Path,
     keys: Option<&Path>,
@@ -137,8 +137,6 @@ fn read_node_files(
 }
 
 impl ExportCommand {
-    /// Writes the snapshot to a temporary file, gives that file its final name, and prints a
-    /// summary.
     fn run(&self) -> anyhow::Result<()> {
         ensure!(
             fs::symlink_metadata(&self.file).is_err(),
@@ -184,20 +182,18 @@ impl ExportCommand {
         let roster = Roster::new(&network);
         let authenticator =
             Authenticator::new(node, signer, genesis_hash, network.clone(), peer_book.clone());
-        // The handshake checks peers' keys against `roster`. It admits the peers of `--from` even
-        // with keys that are not known yet, so that we can request hand-overs from them.
+        // Admit the peers of `--from` even with keys that are not known yet, so that we can request
+        // hand-overs from them.
         let authenticator = authenticator
             .sharing(roster.clone())
             .trusting(from.iter().map(|entry| entry.peer).collect());
         let keypair =
             keypair_from_seed(&mut secrets.identity_seed()).context("making an identity")?;
-        // Peers exchange this tag first, to detect nodes of other networks.
         let tag = peers::tag(network.id, genesis_hash);
         let mut config = SwarmConfig::loopback(keypair, tag, Arc::new(authenticator), &[]);
         // This process is in no committee, so it can only send requests.
         config.ask_only = true;
         let (swarm, mut events) = peers::spawn_swarm(config).await?;
-        // Resolve the host names in the peers' addresses.
         let names = Arc::new(Names::new(from.iter().map(|entry| &entry.addr)));
         names.clone().look_up().await;
         for entry in &from {
@@ -222,7 +218,6 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        // A `Search` runs a state sync: it finds replicas that serve a state, and fetches it.
         let search = Search {
             node,
             swarm: swarm.clone(),
@@ -318,33 +313,30 @@ fn export_from_store(
         )
     })?;
     let ledger = replica.ledger();
-    // The head is the snapshot's beginning, with everything but the accounts and objects.
-    let head = ledger.held().context("no cut is held")?.head(header, decision);
+    let manifest = ledger.held().context("no cut is held")?.manifest(header, decision);
     let hand_overs = stored::hand_overs(&disk, shard)
         .into_iter()
         .filter(|hand_over| hand_over.header.epoch <= epoch);
     let succession = Succession::restore(committee, hand_overs);
-    let mut output = Writer::begin(part, succession.hand_overs(), &head)?;
-    // Write the state's tries chunk by chunk. `coverage` verifies each chunk, and tracks which are
-    // still missing.
-    let mut coverage = Coverage::new(head);
+    let mut output = Writer::begin(part, succession.hand_overs(), &manifest)?;
+    // Write the state's tries chunk by chunk.
+    let mut coverage = Coverage::new(manifest);
     while let Some((tree, path)) = coverage.first_missing() {
         let chunk = ledger.held_chunk(tree, &path).context("a held cut lacks a chunk")?;
         coverage.take(&chunk, Some((tree, path)))?;
         output.append(&Part::Chunk(chunk))?;
     }
     // For each channel, write the credits that its destination is not known to have consumed.
-    for link in coverage.head().opening.links.0.iter().filter(|link| link.sent.count > 0) {
+    for link in coverage.manifest().opening.channels.0.iter().filter(|link| link.sent.count > 0) {
         // This is our newest header that proves the outbox's end to its destination.
-        let shown_by = links::own_header_for(&disk, shard, link.peer);
+        let shown_by = channels::own_header_for(&disk, shard, link.peer);
         let outbox =
             Outbox { destination: link.peer, consumed: replica.consumed_by(link.peer), shown_by };
-        let mut backlog = outbox.verify(coverage.head(), &succession, &RealChecker)?;
+        let mut backlog = outbox.verify(coverage.manifest(), &succession, &RealChecker)?;
         output.append(&Part::Outbox(Box::new(outbox)))?;
         while let missing = backlog.missing()
             && !missing.is_empty()
         {
-            // A stretch is a run of parcels, which `backlog` verifies from the newest backwards.
             let stretch =
                 stored::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
             let Some(stretch) = stretch.filter(|stretch| backlog.take(stretch).is_ok()) else {
@@ -362,7 +354,6 @@ fn export_from_store(
 }
 
 impl ImportCommand {
-    /// Verifies the snapshot against the genesis, and creates a new store with its state.
     fn run(&self) -> anyhow::Result<()> {
         let state = &self.state;
         ensure!(

@@ -38,8 +38,6 @@ pub struct Asked {
 }
 
 impl Asked {
-    /// Returns an RPC client for the node that `--state` or `--rpc` names, or by default for a node
-    /// on this machine.
     pub(super) fn client(&self) -> anyhow::Result<Client> {
         Ok(match (&self.state, &self.rpc) {
             (Some(state), _) => Client::new(Admin::read(state)?.rpc.parse()?),
@@ -98,8 +96,7 @@ fn connected(peers: &Peers) -> usize {
     peers.peers.iter().filter(|peer| peer.connected).count()
 }
 
-/// Formats the text output of `smt-node status`. The optional arguments are `None` if the node did
-/// not answer the corresponding call.
+/// An optional argument is `None` if the node did not answer the corresponding call.
 fn describe(
     info: &NodeInfo,
     peers: &Peers,
@@ -198,7 +195,6 @@ impl PeersCommand {
     }
 }
 
-/// Returns the table that `smt-node peers` prints: the column titles, and then one row per peer.
 fn peer_rows(peers: &[Peer]) -> Vec<[String; 6]> {
     let head = ["replica", "connected", "wire version", "round trip", "waiting", "peer"]
         .map(str::to_owned);

@@ -1,12 +1,5 @@
-//! `smt-node archive receipt`, `statement` and `verify-statement`: extracts proofs from an archive,
-//! which an auditor can then verify without that archive.
-//!
-//! A history receipt proves one payment or operation. A *statement*, like a bank statement, lists
-//! an account's opening balance, payments and closing balance, and proves that no payment is left
-//! out.
-//!
-//! An archive has one *folder* of history files per shard. Each file, a *segment*, covers a range
-//! (`Span`) of epochs.
+//! `smt-node archive receipt`, `statement` and `verify-statement`: extracts history receipts and
+//! [statements](Statement) from an archive, which an auditor can then verify without that archive.
 
 use super::common::{
     Dates, Local, Moment, Pinned, Progress, check_new, digest, explain, generations, is_empty,
@@ -49,14 +42,11 @@ pub(super) struct MakeReceipt {
 }
 
 impl MakeReceipt {
-    /// Searches the archive's shards for the payment or operation, and writes its receipt. If it is
-    /// not found, the error names the epochs that the archive lacks.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         check_new(&self.out)?;
         let (mut arrival, mut gaps) = (None, String::new());
         for folder in self.archive.folders()? {
             let (shard, listing) = (folder.trust().shard(), folder.listing());
-            // The extent is the range from the folder's first epoch to its last, including gaps.
             let span = self.epoch.map_or(listing.extent(), |epoch| {
                 Span { first: epoch, last: epoch }.within(listing.extent())
             });
@@ -97,7 +87,6 @@ impl MakeReceipt {
         Ok(None)
     }
 
-    /// Writes the receipt to `--out`, and prints the shard and epoch in which the record was found.
     fn write(&self, receipt: &HistoryReceipt) -> anyhow::Result<()> {
         write(&self.out, &receipt.to_bytes())?;
         let (shard, epoch) = (receipt.header.shard, receipt.proof.slot.epoch);
@@ -168,11 +157,8 @@ struct Format {
 }
 
 impl MakeStatement {
-    /// Builds the statement from the history of the account's shard, verifies it, writes it to the
-    /// file, and prints it.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         check_new(&self.out)?;
-        // Read the archive's genesis, and verify it against `--genesis-hash`.
         let known = self.pinned.open(&self.dir)?;
         let account = self.wallet.account(&self.address, &known.genesis)?;
         if account.is_object() {
@@ -229,7 +215,6 @@ pub(super) struct VerifyStatement {
 }
 
 impl VerifyStatement {
-    /// Reads the statement's file, verifies it, and prints what it proves.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let read = std::fs::File::open(&self.file).and_then(|mut file| Statement::read(&mut file));
         let statement = read.map_err(ArchiveError::file(&self.file))?;
@@ -261,7 +246,7 @@ impl VerifyStatement {
                 boundary.is_last_before(time_us, genesis),
                 "the statement does not match {flag}: it {verb} at {}, and does not prove that \
                  this is the last cut before {}. Ask for a statement with the same {flag}",
-                match boundary.head.cut(boundary.epoch).filter(|cut| cut.epoch() > 0) {
+                match boundary.preface.cut(boundary.epoch).filter(|cut| cut.epoch() > 0) {
                     Some(cut) => time_text(cut.time_us()),
                     None => beginning(genesis).to_owned(),
                 },
@@ -287,7 +272,6 @@ fn ends<T>(parts: &[T]) -> anyhow::Result<(&T, &T)> {
     parts.first().zip(parts.last()).context("the statement is empty")
 }
 
-/// Formats what the statement of `account` proves as a table, JSON or CSV.
 fn report(account: Address, parts: &Parts<'_>, format: Format) -> anyhow::Result<String> {
     let ((oldest, first), (newest, last)) = ends(parts)?;
     let hrp = newest.hrp();

@@ -1,9 +1,6 @@
 //! Arguments and helpers that the `smt-node archive` commands share.
 //!
-//! For each network, an archive has the genesis and one *folder* of history per shard. A
-//! folder holds *segments*, which are files with a range (`Span`) of epochs, and *checkpoints*,
-//! which hold all balances at one epoch. Its *listing* names these files. Its *extent* is the range
-//! from its first to its last epoch, including any gaps.
+//! For each network, an archive has the genesis and one [`Folder`] per shard.
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
@@ -28,7 +25,6 @@ pub(super) struct Pinned {
     pub(super) genesis_hash: Digest,
 }
 
-/// Parses a hash or an id.
 pub(super) fn digest(text: &str) -> Result<Digest, &'static str> {
     Digest::from_hex(smt_base::text::without_0x(text)).ok_or("expected 64 hex digits")
 }
@@ -262,7 +258,6 @@ impl Dates {
         let (extent, last) = (folder.extent(), folder.trust().last);
         ensure!(!is_empty(folder), "the archive lacks {folder}. Follow or fetch that shard");
         let to = self.to.filter(|to| last.is_none_or(|last| to.ends_us <= last.time_us));
-        // `epoch_before` finds the last epoch before a time, and `require` fails at a gap.
         let find = || {
             let first = match self.from {
                 None => default_first(folder),
@@ -351,12 +346,10 @@ pub(super) fn time_of(folder: &Folder, epoch: u64) -> String {
     folder.cut(epoch).map_or_else(|_| format!("epoch {epoch}"), |cut| time_text(cut.time_us()))
 }
 
-/// Prints a line of the result.
 pub(super) fn print(text: &str) -> anyhow::Result<()> {
     output::print(text).context("writing to standard output")
 }
 
-/// Fails if a file that the command is about to write exists.
 pub(super) fn check_new(path: &Path) -> anyhow::Result<()> {
     ensure!(
         std::fs::symlink_metadata(path).is_err(),
@@ -377,7 +370,6 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// Starts tracking work on `folder` that ends at the epoch `last`. `verb` begins the label.
     pub(super) fn new(verb: &str, folder: &Folder, last: u64) -> Progress {
         let what = format!("{verb} {folder}");
         Progress {
@@ -403,7 +395,6 @@ impl Progress {
 }
 
 impl Drop for Progress {
-    /// Erases the progress line from the terminal.
     fn drop(&mut self) {
         if self.is_terminal {
             output::overwrite("");

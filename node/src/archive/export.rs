@@ -1,9 +1,8 @@
 //! `smt-node archive export`: verifies the history in an archive, and writes it as a table in CSV
-//! or JSON Lines, for spreadsheets and databases. The archive has one `Folder` per shard, and a
-//! `Span` is a range of epochs.
+//! or JSON Lines, for spreadsheets and databases.
 //!
 //! An export to a file first writes `FILE.part`, and renames it when it is complete. Meanwhile it
-//! saves its progress in `FILE.progress`, the *note*, so that an interrupted run can continue.
+//! keeps a [`Bookmark`] in `FILE.progress`, so that an interrupted run can continue.
 
 use super::common::{Dates, Local, Progress, check_new, explain, is_empty};
 use anyhow::{Context as _, ensure};
@@ -98,7 +97,6 @@ impl Table {
         }
     }
 
-    /// Returns this table's rows for one cut, as JSON objects.
     fn rows<'a>(
         self,
         folder: &'a Folder,
@@ -110,7 +108,6 @@ impl Table {
                 posting(folder, &decided.cut, (account, amount), Some((reason, id)))
             }));
         }
-        // `rows` yields the cut's rows for all other tables. The 0 skips none of them.
         Box::new(rows(decided, folder.genesis(), 0).filter_map(move |row| match (self, row) {
             (Table::Payments, Row::Payment(row)) | (Table::Credits, Row::Credit(row)) => {
                 Some(json!(row))
@@ -195,7 +192,7 @@ fn to_json(value: Cbor) -> Value {
 
 /// The saved progress of an export, which is kept beside the unfinished file.
 #[derive(Default, Serialize, Deserialize)]
-struct Note {
+struct Bookmark {
     /// The command's arguments, and each folder's first epoch. A run with others starts anew.
     job: String,
     /// The number of bytes at the start of the unfinished file that are known to be complete. A
@@ -205,14 +202,13 @@ struct Note {
     reached: Option<(usize, u64)>,
 }
 
-/// The destination of the rows: a file or standard output.
 struct Output {
     table: Table,
     format: Format,
     writer: BufWriter<Box<dyn Write>>,
-    /// The unfinished file, and the path of its note.
+    /// The unfinished file, and the path of its bookmark.
     file: Option<(File, PathBuf)>,
-    note: Note,
+    bookmark: Bookmark,
     saved_at: Instant,
 }
 
@@ -221,10 +217,10 @@ impl Output {
     /// if it was written with the same arguments, and starts a new one otherwise.
     fn open(export: &Export, path: Option<&Path>, firsts: &[u64]) -> io::Result<Output> {
         let job = format!("{export:?} {firsts:?}");
-        let (mut note, mut file) = (Note { job, ..Note::default() }, None);
+        let (mut bookmark, mut file) = (Bookmark { job, ..Bookmark::default() }, None);
         let mut writer: Box<dyn Write> = Box::new(io::stdout());
         if let Some(path) = path {
-            let (mut part, note_path) = (
+            let (mut part, bookmark_path) = (
                 File::options()
                     .create(true)
                     .append(true)
@@ -232,15 +228,15 @@ impl Output {
                 path.with_added_extension("progress"),
             );
             part.try_lock().map_err(|_| io::Error::other("another export is writing it"))?;
-            let earlier: Option<Note> =
-                fs::read(&note_path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+            let earlier: Option<Bookmark> =
+                fs::read(&bookmark_path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
             let length = part.seek(SeekFrom::End(0))?;
-            match earlier.filter(|earlier| earlier.job == note.job && earlier.bytes <= length) {
-                Some(earlier) => note = earlier,
-                None => drop(fs::remove_file(&note_path)),
+            match earlier.filter(|earlier| earlier.job == bookmark.job && earlier.bytes <= length) {
+                Some(earlier) => bookmark = earlier,
+                None => drop(fs::remove_file(&bookmark_path)),
             }
-            part.set_len(note.bytes)?;
-            (writer, file) = (Box::new(part.try_clone()?), Some((part, note_path)));
+            part.set_len(bookmark.bytes)?;
+            (writer, file) = (Box::new(part.try_clone()?), Some((part, bookmark_path)));
         }
         let Export { table, format, .. } = *export;
         let mut output = Output {
@@ -248,10 +244,10 @@ impl Output {
             format,
             writer: BufWriter::new(writer),
             file,
-            note,
+            bookmark,
             saved_at: Instant::now(),
         };
-        if output.note.bytes > 0 {
+        if output.bookmark.bytes > 0 {
             say("continuing an interrupted export");
         } else if format == Format::Csv {
             writeln!(output.writer, "{}", Vec::from_iter(table.columns()).join(","))?;
@@ -259,7 +255,6 @@ impl Output {
         Ok(output)
     }
 
-    /// Appends `rows`, which are JSON objects, in the chosen format.
     fn write(&mut self, rows: impl Iterator<Item = Value>) -> io::Result<()> {
         if self.format == Format::Jsonl {
             return rows.into_iter().try_for_each(|row| writeln!(self.writer, "{row}"));
@@ -271,9 +266,8 @@ impl Output {
         self.writer.write_all(&text.into_inner().map_err(csv::IntoInnerError::into_error)?)
     }
 
-    /// Records in the note that all rows up to `epoch` of the folder `number` are written. The rows
-    /// are synced first, so that the note is never ahead of the file. Does nothing if the last save
-    /// was less than `SAVE_INTERVAL` ago, or if the rows go to standard output.
+    /// Records in the bookmark that all rows up to `epoch` of the folder `number` are written. The
+    /// rows are synced first, so that the bookmark is never ahead of the file.
     fn save_progress(&mut self, number: usize, epoch: u64) -> io::Result<()> {
         let Some((file, path)) =
             self.file.as_ref().filter(|_| self.saved_at.elapsed() >= SAVE_INTERVAL)
@@ -282,18 +276,17 @@ impl Output {
         };
         self.writer.flush()?;
         file.sync_data()?;
-        (self.note.bytes, self.note.reached, self.saved_at) =
+        (self.bookmark.bytes, self.bookmark.reached, self.saved_at) =
             (file.metadata()?.len(), Some((number, epoch)), Instant::now());
-        durable::replace(path, &serde_json::to_vec(&self.note)?)
+        durable::replace(path, &serde_json::to_vec(&self.bookmark)?)
     }
 
-    /// Flushes the output, and renames the unfinished file to `path`.
     fn finish(mut self, path: Option<&Path>) -> io::Result<()> {
         self.writer.flush()?;
-        let Some(((file, note_path), path)) = self.file.zip(path) else { return Ok(()) };
+        let Some(((file, bookmark_path), path)) = self.file.zip(path) else { return Ok(()) };
         file.sync_data()?;
-        // Ignore an error, because a short run never writes a note.
-        drop(fs::remove_file(note_path));
+        // Ignore an error, because a short run never writes a bookmark.
+        drop(fs::remove_file(bookmark_path));
         fs::rename(path.with_added_extension("part"), path)
     }
 }
@@ -325,8 +318,6 @@ struct Part<'a> {
 }
 
 impl Export {
-    /// Checks that each shard has the requested dates without gaps, and then writes the table shard
-    /// by shard.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let path = self.out.as_deref();
         path.map_or(Ok(()), check_new)?;
@@ -378,7 +369,7 @@ impl Export {
             within.level() <= folder.trust().shard().level()
                 || owner().is_none_or(|(_, address)| within.contains(&address))
         };
-        let first = match output.note.reached {
+        let first = match output.bookmark.reached {
             Some((reached, _)) if reached > number => return Ok(()),
             Some((reached, epoch)) if reached == number => epoch.saturating_add(1),
             _ if self.table == Table::Postings && opens => {

@@ -1,9 +1,5 @@
-//! `smt-node archive fetch`: copies the files that a local archive lacks from a *mirror*, an
-//! archive on a web server, and verifies each file.
-//!
-//! An archive has one *folder* per shard, whose *listing* names its files. A *segment* is a file
-//! with the history of a range (`Span`) of epochs, and a full-length segment is called a *window*.
-//! A *checkpoint* is a file with all balances at one epoch.
+//! `smt-node archive fetch`: copies the files that a local [`Folder`] lacks from a [`Mirror`], and
+//! verifies each file.
 
 use super::common::{Pinned, Progress, folders_of, print, shards, time_of};
 use anyhow::{Context as _, bail, ensure};
@@ -46,8 +42,6 @@ pub(super) struct Fetch {
 }
 
 impl Fetch {
-    /// Verifies the mirror's genesis, and copies each requested shard that the mirror has. Fails at
-    /// the end if a file could not be copied or a gap remains.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let networks = self.networks()?;
         let wanted = networks.first().map(|newest| shards(&newest.genesis, self.shard.as_deref()));
@@ -110,7 +104,6 @@ impl Fetch {
         folder: &Folder,
         mut listing: Listing,
     ) -> anyhow::Result<Vec<ArchiveError>> {
-        // Delete the temporary files that crashed processes have left.
         folder.sweep()?;
         folder.set_lost_aside()?;
         // The copy counts as new if it has no epoch from before the mirror's start.
@@ -175,17 +168,16 @@ impl Fetch {
         copied: &mut usize,
     ) -> anyhow::Result<Vec<ArchiveError>> {
         let (own, mut failures) = (folder.listing(), Vec::new());
-        let (windows, epochs) = (union(own.windows.iter().copied()), own.epochs());
+        let (volumes, epochs) = (union(own.volumes.iter().copied()), own.epochs());
         let wanted = Span { last: listing.extent().last, ..own.extent() };
         let progress = Progress::new("copying", folder, wanted.last);
         let should_continue = |epoch| progress.reach(epoch);
-        // Copy a window even if we have all its epochs in shorter segments.
+        // Copy a volume even if we have all its epochs in shorter segments.
         let is_lacking = |span: &Span| {
-            !span.without(if span.is_window() { &windows } else { &epochs }).is_empty()
+            !span.without(if span.is_volume() { &volumes } else { &epochs }).is_empty()
         };
         let segments = listing.segments(wanted).filter(is_lacking).map(|span| {
             progress.reach(span.first);
-            // The last argument could refuse a segment by its head, but accepts all of them here.
             mirror.copy_segment(folder, span, &should_continue, |_| Ok(())).map(drop)
         });
         let checkpoints = listing

@@ -1,15 +1,13 @@
 //! `smt-node archive prune`: deletes the oldest history from an archive.
 //!
-//! An archive has one *folder* per shard. The history is in *segments*, files that each cover one
-//! fixed *window* of 256 epochs. Balances are computed by applying that history to the genesis or
-//! to a *checkpoint*, a file with all balances at one epoch. So before the command deletes any
-//! segments, it writes a checkpoint for the archive's new start.
+//! [`Balances`] are computed by applying that history to the genesis or to a checkpoint. So before
+//! the command deletes any segments, it writes a checkpoint for the archive's new start.
 
 use super::common::{Local, Moment, Progress, explain, moment, print, time_of};
 use anyhow::bail;
 use clap::Args;
 use smt_archive::balances::Balances;
-use smt_archive::span::WINDOW_EPOCHS;
+use smt_archive::span::VOLUME_EPOCHS;
 use smt_archive::{ArchiveError, Folder, Span};
 
 /// Delete the oldest files of an archive.
@@ -31,7 +29,6 @@ pub(super) struct Prune {
 }
 
 impl Prune {
-    /// Prunes each shard's folder, and prints one line about it.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         for folder in self.archive.folders()? {
             let report = self.prune(&folder)?;
@@ -61,13 +58,13 @@ impl Prune {
         // checkpoint. Also include any files before the archive's current start, which an
         // interrupted run may have left behind.
         let start =
-            Span::window_of(last_old.saturating_add(1).min(extent.last)).first.max(extent.first);
+            Span::volume_of(last_old.saturating_add(1).min(extent.last)).first.max(extent.first);
         let oldest =
             listing.epochs().first().map_or(extent.first, |run| extent.first.min(*run.start()));
         let old = Span { first: oldest, last: start.saturating_sub(1) };
         if old.count() == 0 {
             return Ok(format!(
-                "nothing to delete, because no whole segment of {WINDOW_EPOCHS} epochs is that old"
+                "nothing to delete, because no whole segment of {VOLUME_EPOCHS} epochs is that old"
             ));
         }
         // The balances are replayed from `base`: the epoch after the last usable checkpoint, or 1.
@@ -84,7 +81,7 @@ impl Prune {
                 .checkpoints
                 .range(old.last..)
                 .next()
-                .map(|epoch| Span::window_of(*epoch).last.saturating_add(1));
+                .map(|epoch| Span::volume_of(*epoch).last.saturating_add(1));
             let advice = match later.filter(|start| *start <= extent.last) {
                 Some(start) => {
                     format!("The earliest time that works is --before {}", time_of(folder, start))
@@ -101,7 +98,6 @@ impl Prune {
         let progress = Progress::new("replaying the balances of", folder, old.last);
         let balances = Balances::at(folder, old.last, &|epoch| progress.reach(epoch));
         balances.map_err(|error| explain(folder, error))?.save(folder)?;
-        // `keep_from` records the new start, deletes the older files and returns their number.
         Ok(format!("deleted {} file(s) with {what}", folder.keep_from(start)?))
     }
 }

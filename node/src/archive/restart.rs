@@ -44,6 +44,6 @@ fn payments_of(folder: &Folder, epoch: u64) -> Result<Evidence, ArchiveError> {
     let segment = folder.segment_of(epoch)?;
     let decided = segment.read(epoch)?;
     decided.check_payers(folder.trust()).map_err(folder.invalid())?;
-    let hand_overs = &segment.head().hand_overs;
+    let hand_overs = &segment.preface().hand_overs;
     Ok(Evidence::of_verified_cut(decided.cut.header, hand_overs, decided.body.payments))
 }

@@ -1,11 +1,6 @@
-//! `smt-node archive verify`: verifies all files of an archive.
+//! `smt-node archive verify`: verifies all files in each [`Folder`] of an archive.
 //!
-//! An archive has one *folder* of history per shard. A *segment* is a file with a range (`Span`) of
-//! epochs, and a *checkpoint* is a file with all balances at one epoch. A *window* is a segment of
-//! the full length, 256 epochs. A *piece* is a shorter segment, which the node later merges into a
-//! window.
-//!
-//! Progress is saved in a small file, the *note*, so that an interrupted run can continue.
+//! Progress is saved in a [`Bookmark`], so that an interrupted run can continue.
 
 use super::common::{Local, Progress, is_empty, lacks_opening, print, time_of};
 use anyhow::ensure;
@@ -41,16 +36,15 @@ pub(super) struct Verify {
 }
 
 /// The progress of an earlier run that found no problem. For each shard, it holds the last verified
-/// epoch and a hash of the [file metadata](file_fingerprint) of all windows up to that epoch. The
+/// epoch and a hash of the [file metadata](file_fingerprint) of all volumes up to that epoch. The
 /// hash reveals whether any of those files has changed since.
 ///
-/// The note is kept in the user's cache, because a file in the archive could be forged.
-type Note = BTreeMap<String, (u64, String)>;
+/// The bookmark is kept in the user's cache, because a file in the archive could be forged.
+type Bookmark = BTreeMap<String, (u64, String)>;
 
-/// One run of the command.
 struct Run {
-    note: Note,
-    /// Where the note is saved, or `None` if no path could be determined.
+    bookmark: Bookmark,
+    /// Where the bookmark is saved, or `None` if no path could be determined.
     path: Option<PathBuf>,
     saved_at: Instant,
     set_aside: bool,
@@ -58,17 +52,20 @@ struct Run {
 }
 
 impl Verify {
-    /// Verifies each shard's folder, continuing an interrupted run if there was one. Fails at the
-    /// end if any problem was found.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let all = self.archive.open()?.into_iter().rev().flatten();
         let ((missing, folders), path): ((Vec<_>, Vec<_>), _) =
-            (all.partition(is_empty), self.note_path());
+            (all.partition(is_empty), self.bookmark_path());
         let earlier =
             path.as_ref().and_then(|path| serde_json::from_slice(&std::fs::read(path).ok()?).ok());
-        let note = earlier.unwrap_or_default();
-        let mut run =
-            Run { note, path, saved_at: Instant::now(), set_aside: self.set_aside, problems: 0 };
+        let bookmark = earlier.unwrap_or_default();
+        let mut run = Run {
+            bookmark,
+            path,
+            saved_at: Instant::now(),
+            set_aside: self.set_aside,
+            problems: 0,
+        };
         folders.iter().try_for_each(|folder| run.verify(folder))?;
         for folder in missing {
             if run.last_listed(&folder.path(INDEX))? > 0 {
@@ -76,7 +73,7 @@ impl Verify {
                 print(&format!("{folder} lacks all segments that its {INDEX} lists"))?;
             }
         }
-        // Ignore an error, because most runs are too short to write a note.
+        // Ignore an error, because most runs are too short to write a bookmark.
         drop(run.path.map(std::fs::remove_file));
         ensure!(
             run.problems == 0,
@@ -87,9 +84,8 @@ impl Verify {
         Ok(())
     }
 
-    /// Returns the path of the note in the user's cache directory. Each combination of archive and
-    /// genesis hash has its own note.
-    fn note_path(&self) -> Option<PathBuf> {
+    /// Each combination of archive and genesis hash has its own bookmark.
+    fn bookmark_path(&self) -> Option<PathBuf> {
         let cache = std::env::var_os("XDG_CACHE_HOME")
             .map(PathBuf::from)
             .or_else(|| Some(std::env::home_dir()?.join(".cache")))?;
@@ -107,8 +103,7 @@ impl Verify {
 }
 
 impl Run {
-    /// Verifies one shard's segments and checkpoints, and looks for gaps. Prints and counts each
-    /// problem, or prints a summary if there is none.
+    /// Verifies one shard's segments and checkpoints, and looks for gaps.
     fn verify(&mut self, folder: &Folder) -> anyhow::Result<()> {
         let before = self.problems;
         // A running node writes a segment before it lists it, so scan after reading the index.
@@ -120,7 +115,7 @@ impl Run {
         let (verified, mut fingerprints) = (self.last_verified(folder), Hasher::new());
         for span in listing.segments(Span { first: 1, ..extent }) {
             fingerprints.update(&file_fingerprint(folder, span));
-            if span.last > verified || !span.is_window() {
+            if span.last > verified || !span.is_volume() {
                 self.report_problem(
                     folder,
                     &segment_name(span),
@@ -177,7 +172,7 @@ impl Run {
         });
         match read {
             Ok(index) => {
-                let spans = index.windows.iter().chain(&index.pieces);
+                let spans = index.volumes.iter().chain(&index.pieces);
                 Ok(spans.map(|span| span.last).max().unwrap_or(0))
             }
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(0),
@@ -189,8 +184,6 @@ impl Run {
         }
     }
 
-    /// Counts and prints the problem if a file has failed verification, and sets the file aside if
-    /// the user asked for that.
     fn report_problem(
         &mut self,
         folder: &Folder,
@@ -213,14 +206,14 @@ impl Run {
     /// Returns the last epoch that an interrupted run has verified, or 0 if there was no such run
     /// or the files have changed since.
     fn last_verified(&self, folder: &Folder) -> u64 {
-        let Some((last, hash)) = self.note.get(&folder.to_string()) else {
+        let Some((last, hash)) = self.bookmark.get(&folder.to_string()) else {
             return 0;
         };
         let (listing, mut fingerprints) = (folder.listing(), Hasher::new());
-        for window in
-            listing.segments(Span { first: 1, last: *last }).filter(|span| span.is_window())
+        for volume in
+            listing.segments(Span { first: 1, last: *last }).filter(|span| span.is_volume())
         {
-            fingerprints.update(&file_fingerprint(folder, window));
+            fingerprints.update(&file_fingerprint(folder, volume));
         }
         if fingerprints.finalize().to_string() != *hash {
             return 0;
@@ -229,21 +222,21 @@ impl Run {
         *last
     }
 
-    /// Records that all windows up to the end of `span` are verified, unless a problem has been
-    /// found. The note is saved to disk at most once per `SAVE_INTERVAL`.
+    /// Records that all volumes up to the end of `span` are verified, unless a problem has been
+    /// found.
     fn save_progress(&mut self, folder: &Folder, span: Span, fingerprints: &Hasher) {
-        let Some(path) = self.path.as_ref().filter(|_| self.problems == 0 && span.is_window())
+        let Some(path) = self.path.as_ref().filter(|_| self.problems == 0 && span.is_volume())
         else {
             return;
         };
-        self.note.insert(folder.to_string(), (span.last, fingerprints.finalize().to_string()));
+        self.bookmark.insert(folder.to_string(), (span.last, fingerprints.finalize().to_string()));
         if self.saved_at.elapsed() >= SAVE_INTERVAL {
             self.saved_at = Instant::now();
             let written = path
                 .parent()
                 .map_or(Ok(()), durable::make_dir)
-                .and_then(|()| durable::replace(path, &serde_json::to_vec(&self.note)?));
-            // Ignore an error. Without the note, an interrupted run merely starts over.
+                .and_then(|()| durable::replace(path, &serde_json::to_vec(&self.bookmark)?));
+            // Ignore an error. Without the bookmark, an interrupted run merely starts over.
             drop(written);
         }
     }
@@ -272,6 +265,6 @@ fn verify_segment(folder: &Folder, span: Span, progress: &Progress) -> Result<()
     progress.reach(span.first);
     segment.verify(folder.trust(), |decided| _ = progress.reach(decided.cut.epoch()))?;
     folder
-        .check_neighbours(segment.head())
+        .check_neighbours(segment.preface())
         .map_err(ArchiveError::invalid(folder.path(&segment_name(span)).display()))
 }

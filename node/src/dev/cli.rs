@@ -1,8 +1,5 @@
-//! The command line of `smt-node dev`. It reads the settings, starts a development network in this
-//! process, prints how to use it, and runs it until the user interrupts it.
-//!
-//! The network's *shape* is the set of parameters from which its genesis and keys are derived, such
-//! as the seed and the number of shards.
+//! The command line of `smt-node dev`, which starts a development network of some [`Shape`] in this
+//! process, and runs it until it is interrupted.
 
 use super::network::{DevNetwork, DevOptions};
 use super::origin;
@@ -220,8 +217,6 @@ impl DevCommand {
         ended
     }
 
-    /// Creates or resumes the network, waits until it is ready, starts the prover, and prints the
-    /// endpoints. Then monitors the network, and stops it on a signal or when a replica fails.
     /// `started` is when the command began, for reporting the startup time.
     async fn serve(
         self,
@@ -277,7 +272,6 @@ impl DevCommand {
             settings.epoch_ms == 0,
             self.fresh,
         )?;
-        // Read the genesis of an existing network, or write that of a new one.
         let genesis = origin::prepare(&state, original.as_ref())?;
         drop(original);
         let DevSettings { retain_epochs, retain_bytes, disk_reserve_mib, .. } = *settings;
@@ -320,7 +314,6 @@ impl DevCommand {
             .context("no replica has started")?;
         let mut proofs = Proofs::start(&network, settings, &endpoint);
         for note in notes(&network, settings) {
-            // Notes go to standard error, so they are printed even with --json.
             say(&note);
         }
         if self.json {
@@ -336,14 +329,12 @@ impl DevCommand {
                     if let Some((node, reason)) = network.failure() {
                         break Some(anyhow::anyhow!("replica {node} has stopped: {reason}"));
                     }
-                    // Restart all replicas if the system clock was set back.
                     if let Err(error) = network.follow_clock().await {
                         break Some(
                             anyhow::Error::new(error)
                                 .context("cannot restart after the system clock was set back")
                         );
                     }
-                    // Start the prover once the compiled circuits that it was waiting for exist.
                     if proofs.can_start() {
                         proofs = Proofs::start(&network, settings, &endpoint);
                         say(&format!("proofs   {proofs}"));
@@ -371,8 +362,8 @@ fn stop_with_parent() {
     rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::TERM).ok();
 }
 
-/// Returns an endpoint's URL for clients on this machine. A wildcard address, such as 0.0.0.0, is
-/// replaced with the loopback address.
+/// Returns an endpoint's URL for clients on this machine, with loopback in place of a wildcard
+/// address.
 fn url(addr: SocketAddr) -> String {
     let ip = match addr.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
@@ -382,7 +373,6 @@ fn url(addr: SocketAddr) -> String {
     format!("http://{}", SocketAddr::new(ip, addr.port()))
 }
 
-/// Returns notes and warnings about anything in this network that may surprise the user.
 fn notes(network: &DevNetwork, settings: &DevSettings) -> Vec<String> {
     let endpoints = network.endpoints();
     let Some((_, first)) = endpoints.first() else { return Vec::new() };
@@ -421,8 +411,6 @@ fn notes(network: &DevNetwork, settings: &DevSettings) -> Vec<String> {
     moved.into_iter().chain(open).chain(slow).chain(unoptimised).collect()
 }
 
-/// Prints the line of `--json`, from which scripts learn that the network is ready, and what its
-/// endpoints and funded keys are.
 fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
     let rpc: Vec<_> = network
         .endpoints()
@@ -460,8 +448,8 @@ fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
     print(&line.to_string()).context("writing to standard output")
 }
 
-/// Prints the startup banner, with the network's identity and the first commands to try. They name
-/// the endpoint `url`, so that they work whichever network is the wallet's default.
+/// Prints the startup banner. Its commands name the endpoint `url`, so that they work whichever
+/// network is the wallet's default.
 fn print_human(
     network: &DevNetwork,
     settings: &DevSettings,

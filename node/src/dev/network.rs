@@ -1,9 +1,5 @@
-//! Starts, connects and stops the replicas of a development network, which all run in this process.
-//! `smt-node dev` and the tests use it.
-//!
-//! The network's *shape* is the set of parameters from which its genesis and keys are derived, such
-//! as the seed and the numbers of shards and replicas. A `Member` is one running replica with its
-//! RPC endpoint.
+//! Starts, connects and stops the replicas of a development network, each a [`Member`] in this
+//! process.
 
 use super::state::StateDir;
 use smt_api::config::RpcConfig;
@@ -136,7 +132,6 @@ struct DevReplica {
 /// A development network in this process.
 pub struct DevNetwork {
     shape: Shape,
-    /// The genesis, committees, peer addresses and clock, which all replicas share.
     view: Arc<NetworkView>,
     context: StoreContext,
     rpc: RpcConfig,
@@ -260,7 +255,6 @@ impl DevNetwork {
         Ok(listeners)
     }
 
-    /// Returns the configuration with which the replica `node` is opened and started.
     fn replica_config(&self, node: NodeId, listen: Multiaddr) -> StartReplica {
         let mut params = params(self.shape.epoch_ms);
         // Allow at least half an epoch per view, because all shards cut at the same moment on the
@@ -329,8 +323,6 @@ impl DevNetwork {
         })
     }
 
-    /// Starts a replica from its opened store, with its own faucet and an RPC endpoint on
-    /// `listener`, and records it as running.
     async fn launch(
         &mut self,
         node: NodeId,
@@ -362,7 +354,6 @@ impl DevNetwork {
         Ok(())
     }
 
-    /// Gives a running replica the addresses of its partners, so that it connects to them.
     fn connect(&self, node: NodeId) {
         let Some(running) = self.members.get(&node).and_then(|member| member.running.as_ref())
         else {
@@ -403,7 +394,6 @@ impl DevNetwork {
             let waiting = self.members.iter().find_map(|(node, member)| {
                 let running = member.running.as_ref()?;
                 let status = running.replica().status();
-                // A stopped or paused replica is not ready, so report its reason.
                 if let Some(reason) = status.stopped.or(status.paused) {
                     return Some(format!("replica {node}: {reason}"));
                 }
@@ -516,7 +506,6 @@ impl DevNetwork {
         Ok(())
     }
 
-    /// Stops all running replicas concurrently, and waits until they have stopped.
     async fn stop_replicas(&mut self) {
         let running: Vec<Member> =
             self.members.values_mut().filter_map(|member| member.running.take()).collect();
@@ -588,14 +577,12 @@ fn funded_accounts(shape: &Shape) -> Vec<DevelopmentAccount> {
     accounts.collect()
 }
 
-/// Returns the instant that is `wait` from now.
 fn after(wait: Duration) -> Instant {
     let now = Instant::now();
     // The addition overflows only for a wait of centuries.
     now.checked_add(wait).unwrap_or(now)
 }
 
-/// Returns a loopback address with port 0, which lets the system choose a free port.
 fn any_port() -> Multiaddr {
     static ANY: OnceLock<Multiaddr> = OnceLock::new();
     ANY.get_or_init(|| "/ip4/127.0.0.1/tcp/0".parse().unwrap_or_else(|_| Multiaddr::empty()))

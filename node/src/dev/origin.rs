@@ -1,9 +1,8 @@
 //! Creates the genesis of a network for `smt-node dev`.
 //!
-//! Usually the genesis is derived only from the network's *shape*: its seed, its number of shards
-//! and so on. With `--from`, the network instead starts as a copy of another network. That
-//! network's state is read from *exports*, files that `smt-node genesis export` writes from the
-//! stores of stopped nodes.
+//! Usually the genesis is derived only from the network's [`Shape`]. With `--from`, the network
+//! instead starts as a copy of another network. That network's state is read from its
+//! [exports](smt_restart).
 
 use super::state::StateDir;
 use crate::run::replica_files::read_genesis;
@@ -17,8 +16,7 @@ use smt_restart::{Choices, LastCut, Start};
 use smt_types::{Canonical as _, Genesis};
 use std::path::PathBuf;
 
-/// Computes the final state of the network whose exports are in `paths`, and prints a report. It
-/// executes one last cut, which settles the payments and operations that were in no cut yet.
+/// Computes the final state of the network whose exports are in `paths`, and prints a report.
 /// Returns `None` if there are no paths.
 pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     if paths.is_empty() {
@@ -42,8 +40,7 @@ pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesi
 }
 
 /// Returns the genesis of the network in `state`. For a new network, this first writes the genesis
-/// file. If the network is a copy of `original`, it also writes the states from which the shards
-/// start.
+/// file, and for a copy of `original` also the shards' start states.
 pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<Genesis> {
     let dir = state.genesis_dir();
     if dir.join(GENESIS_FILE).exists() {

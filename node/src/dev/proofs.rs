@@ -14,7 +14,7 @@ use tokio::task::JoinHandle;
 
 /// The state of a development network's proofs. Dropping it stops the prover.
 pub(super) enum Proofs {
-    /// No proofs are made. The text gives the reason.
+    /// No proofs are made.
     Off(String),
     /// The prover starts when these compiled circuits have appeared in the folder.
     Waiting { names: Vec<&'static str>, folder: PathBuf },
@@ -47,9 +47,8 @@ impl Proofs {
         }
     }
 
-    /// Decides whether to wait for circuits that are still missing. Returns `None` if waiting
-    /// cannot help, because proofs are turned off, `--circuits` names no folder, or the network has
-    /// no verifying key.
+    /// Returns `None` if waiting for missing circuits cannot help, because proofs are turned off,
+    /// `--circuits` names no folder, or the network has no verifying key.
     fn waiting(network: &DevNetwork, settings: &DevSettings) -> Option<Proofs> {
         let folder = settings.circuits.clone().filter(|_| settings.prove)?;
         let names = child::needed_circuits(network.genesis());

@@ -1,5 +1,5 @@
 //! The settings of `smt-node dev`, which runs a whole network in one process, with their defaults
-//! and their validation. Users set them in a file, in environment variables or with flags.
+//! and their validation.
 
 use crate::run::settings::check_retained;
 use serde::{Deserialize, Serialize};
@@ -121,9 +121,6 @@ impl DevSettings {
 const IN_PROCESS_MAX: u32 = 243;
 
 impl Settings for DevSettings {
-    /// Checks that the network's size and retention are valid, that its replicas fit into one
-    /// process, and that its accounts fit into a genesis. The error names the first invalid
-    /// setting.
     fn check(&self) -> Result<(), Broken> {
         check_size(self.shards, self.replicas, self.epoch_ms())?;
         let count = u32::from(self.shards).saturating_mul(self.replicas.into());

@@ -1,8 +1,8 @@
 //! Creates, locks and deletes the directory in which `smt-node dev` keeps a network's genesis and
 //! the stores of its replicas.
 //!
-//! The directory records the network's *shape*, the parameters from which its genesis is derived,
-//! so that a later start can check that its flags describe the same network.
+//! The directory records the network's [`Shape`], so that a later start can check that its flags
+//! describe the same network.
 
 use smt_genesis::shape::Shape;
 use smt_store::{LOCK_FILE, LockFile, StoreError};
@@ -15,10 +15,8 @@ const SHAPE_FILE: &str = "dev-network.json";
 /// The name that the shape file has while the network is being deleted.
 const DELETED_FILE: &str = "dev-network.deleted.json";
 
-/// The directory of the genesis.
 const GENESIS_DIR: &str = "genesis";
 
-/// Prefix of temporary directories.
 const TEMPORARY: &str = "smt-dev-";
 
 /// Why a state directory cannot be used.
@@ -244,7 +242,6 @@ fn replica_dirs(shape: &Shape) -> Vec<String> {
     shape.nodes().into_iter().map(replica_dir).collect()
 }
 
-/// Deletes a directory with its contents. A missing directory is not an error.
 fn remove(path: &Path) -> Result<(), StateError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
@@ -254,8 +251,7 @@ fn remove(path: &Path) -> Result<(), StateError> {
     }
 }
 
-/// Creates a temporary directory that only this user can access. Dropping the `StateDir` deletes
-/// it.
+/// Creates a temporary directory that only this user can access.
 fn new_temporary() -> Result<PathBuf, StateError> {
     let made = tempfile::Builder::new()
         .prefix(TEMPORARY)
@@ -268,7 +264,6 @@ fn new_temporary() -> Result<PathBuf, StateError> {
     })
 }
 
-/// Locks `dir` for this process. If it is already locked, the error names the lock's holder.
 fn lock(dir: &Path) -> Result<LockFile, StateError> {
     LockFile::acquire(dir).map_err(|error| match error {
         StoreError::Locked { dir, pid } => {
@@ -290,7 +285,6 @@ fn is_foreign(dir: &Path) -> bool {
     !shape && !names.iter().all(|name| name.to_str().is_some_and(ours))
 }
 
-/// Reads a network's shape from the file `name` in `dir`. Returns `None` if there is no such file.
 fn read_shape(dir: &Path, name: &str) -> Result<Option<Shape>, StateError> {
     let file = dir.join(name);
     match fs::read(&file) {

@@ -1,12 +1,10 @@
-//! `smt-node genesis build`: builds a network's genesis and its *address book*, which lists each
-//! replica's operator and address.
+//! `smt-node genesis build`: builds a network's genesis and its [`AddressBook`].
 //!
-//! The inputs are the network's *description*, a TOML file written by a coordinator, and one file
-//! from each operator with the public keys that it offers for seats. All inputs are public, so
-//! every operator can repeat the build and compare the genesis hash.
+//! The inputs are the network's [`Description`] and one public file from each operator. All inputs
+//! are public, so every operator can repeat the build and compare the genesis hash.
 //!
-//! A new network can also continue a stopped one. The old state is then read from *exports*, files
-//! that `genesis export` writes from the stores of the stopped nodes.
+//! A new network can also continue a stopped one. The old state is then read from its
+//! [exports](smt_restart).
 
 use super::{print, publish, words};
 use crate::admin::table::columns;
@@ -44,7 +42,6 @@ pub(super) struct BuildCommand {
 }
 
 impl BuildCommand {
-    /// Builds the network, and explains how to start it.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let (genesis, _) = self.build()?;
         print(&words::start(&genesis, &self.out, &format!("{KEYS_DIR}/KEY_FILE")))
@@ -55,8 +52,6 @@ impl BuildCommand {
     pub(super) fn build(&self) -> anyhow::Result<(Genesis, AddressBook)> {
         let description = Description::read(&self.description)?;
         let old = self.last_cut(&description)?;
-        // Assign the seats, and build the genesis and the address book. `start` has the
-        // shards' states if an old network is continued.
         let Founded { genesis, book, start } = found_after(&description, old.as_ref())?;
         let hash = book.genesis_hash;
         let named = |(operator, _): &(Operator, PathBuf)| {
@@ -91,9 +86,8 @@ impl BuildCommand {
         print(parts.concat().trim_end()).map(|()| (genesis, book))
     }
 
-    /// Computes the final state of the old network from its exports, by executing one last cut with
-    /// the payments and operations that were in no cut yet. Fails unless the description names that
-    /// network. Returns `None` if no network is continued.
+    /// Computes the final state of the old network from its exports. Fails unless the description
+    /// names that network. Returns `None` if no network is continued.
     fn last_cut(&self, description: &Description) -> anyhow::Result<Option<LastCut>> {
         if self.from.is_empty() && description.restart.is_none() {
             return Ok(None);
@@ -152,12 +146,13 @@ pub(super) fn choices_for(description: &Description, found: Digest) -> anyhow::R
     Ok(choices)
 }
 
-/// Formats a table of the operators. Each row has the operator's fingerprint (a short hash by which
-/// operators compare their inputs), its number of seats, and its key files that got no seat.
 pub(super) fn operators(description: &Description, book: &AddressBook) -> String {
     let row = |(operator, _): &(Operator, PathBuf)| {
-        let seats =
-            book.holders.values().filter(|holder| holder.operator == *operator.name()).count();
+        let seats = book
+            .assignments
+            .values()
+            .filter(|assignment| assignment.operator == *operator.name())
+            .count();
         let spare: Vec<String> =
             (seats..operator.offers().len()).map(|index| operator.name().key_file(index)).collect();
         let spare = if spare.is_empty() {

@@ -1,6 +1,5 @@
 //! `smt-node genesis --seed`: writes the files of a development network whose replicas run as
-//! separate processes. These are the genesis, a key file for each replica, and the *address book*,
-//! which lists the replicas' network addresses. All keys are derived from the seed.
+//! separate processes. All keys are derived from the seed.
 
 use super::{print, publish, words};
 use anyhow::{Context, bail, ensure};
@@ -100,7 +99,6 @@ pub(super) struct Development {
 }
 
 impl Development {
-    /// Creates the network and writes its files.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let started = Instant::now();
         let plan = self.plan()?;
@@ -131,7 +129,6 @@ impl Development {
             );
         }
         let hosts = self.hosts(nodes.len())?;
-        // Derive all keys and accounts from the seed, and build the genesis.
         let made = plan.make(progress(started))?;
         let book = address_book(&made, hosts)?;
         durable::make_dir(&keys).with_context(|| format!("making {}", keys.display()))?;
@@ -153,8 +150,6 @@ impl Development {
         print(&report(&made, out)?)
     }
 
-    /// Validates the flags, and returns the parameters from which the genesis and keys are
-    /// generated.
     fn plan(&self) -> anyhow::Result<Plan> {
         let seed = self.seed.context(
             "a development network needs --seed N. For a network with secret keys, each operator \
@@ -210,9 +205,9 @@ impl Development {
         Ok(Wanted { is_public, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
     }
 
-    /// Assigns a host and a port to each of `count` replicas. The ports start over after every
-    /// `PER_HOST_MAX` replicas, which is one *lap*. If the user gave a single IPv4 address, each
-    /// lap uses the next higher address.
+    /// Assigns a host and a port to each of `count` replicas. The ports start over after every lap
+    /// of `PER_HOST_MAX` replicas. If the user gave a single IPv4 address, each lap uses the next
+    /// higher address.
     fn hosts(&self, count: usize) -> anyhow::Result<Vec<Host>> {
         let ports = |lap: u32| {
             (self.base_port..u16::MAX).step_by(2).take(PER_HOST_MAX).map(move |port| (lap, port))
@@ -240,8 +235,6 @@ impl Development {
     }
 }
 
-/// Builds the address book of the generated network `made`, with each replica's peer id and its
-/// addresses for peers and RPC. `hosts` has one element per replica, in the same order.
 fn address_book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
     let mut places = BTreeMap::new();
     for ((node, member), host) in made.members.iter().zip(hosts) {
@@ -259,12 +252,10 @@ fn address_book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
         development: true,
         places,
         // A development network names no operators for its seats.
-        holders: BTreeMap::new(),
+        assignments: BTreeMap::new(),
     })
 }
 
-/// Formats the command's output: a summary of the network, where its fee accounts' keys are, and
-/// how to start a replica from the files in `out`.
 fn report(
     Made { genesis, genesis_hash, members, fee_seeds }: &Made,
     out: &Path,
@@ -292,8 +283,6 @@ fn named_account(text: &str, shards: u16) -> anyhow::Result<(Address, Amount)> {
     Ok((address, Amount(amount)))
 }
 
-/// Returns a callback that reports progress on standard error. On a terminal, it overwrites one
-/// line.
 fn progress(started: Instant) -> impl FnMut(&str, u64, u64) {
     let terminal = std::io::stderr().is_terminal();
     let [short, long] = PROGRESS;

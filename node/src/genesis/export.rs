@@ -44,8 +44,6 @@ pub(super) struct ExportCommand {
 }
 
 impl ExportCommand {
-    /// Writes one export file for each state directory. An export has the shard's state at the
-    /// store's last cut, and the payments and operations that came after that cut.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let old = old_network(&self.genesis)?;
         let credit_bytes = if self.all_credits { usize::MAX } else { RECENT_CREDIT_BYTES };
@@ -53,7 +51,7 @@ impl ExportCommand {
             let (store, export) = read(state, &old, credit_bytes)?;
             // A failed disk may be read-only. Its replica then cannot vote anyway.
             if !export.node.is_follower()
-                && let Err(error) = exported::mark(state)
+                && let Err(error) = exported::record(state)
             {
                 output::say(&format!(
                     "warning: cannot mark {} as exported, so make sure that its replica never \
@@ -69,12 +67,10 @@ impl ExportCommand {
     }
 }
 
-/// Reads the genesis file of the network that is to be continued.
 pub(super) fn old_network(path: &Path) -> anyhow::Result<ArchivedNetwork> {
     ArchivedNetwork::new(read_genesis(path)?).with_context(|| path.display().to_string())
 }
 
-/// Returns the caches with which a command opens a store.
 pub(super) fn store_context() -> StoreContext {
     StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2)
 }
@@ -98,7 +94,6 @@ pub(super) fn read(
     Ok((store, export.with_context(|| format!("cannot export {}", state.display()))?))
 }
 
-/// Writes an export into the directory `out`, and prints a line about it.
 pub(super) fn write(out: &Path, genesis: &Genesis, export: &Export) -> anyhow::Result<()> {
     let (node, bytes) = (export.node, export_file(genesis, export));
     let seat = if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };

@@ -1,8 +1,7 @@
 //! `smt-node genesis operator`: prepares a node operator to take part in founding a network.
 //!
 //! The command writes a secret key file for each replica that the operator offers to run. It also
-//! writes one public *operator file*, with the public keys and addresses of these replicas. The
-//! genesis is later built from the operator files of all founders.
+//! writes one public operator file, with the public keys and addresses of these replicas.
 
 use super::{print, publish, words};
 use anyhow::{Context as _, anyhow, ensure};
@@ -36,8 +35,6 @@ pub(super) struct OperatorCommand {
 }
 
 impl OperatorCommand {
-    /// Generates the keys, writes all files, and prints their paths and the operator file's
-    /// fingerprint. Fails before writing anything if one of the files exists.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let (dir, public) =
             (self.out.join(KEYS_DIR), self.out.join(format!("{}.operator", self.name)));
@@ -59,7 +56,6 @@ impl OperatorCommand {
         }
         let operator = Operator::sign(self.name.clone(), &replicas)
             .context("making the replicas' identities")?;
-        // Check that no key, peer id or port of a machine occurs twice in the file.
         check_distinct(&[(operator.clone(), public.clone())])?;
         // Write the keys first, so that a public file never offers keys that were not saved.
         durable::make_dir(&dir).with_context(|| format!("making {}", dir.display()))?;

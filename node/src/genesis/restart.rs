@@ -29,7 +29,6 @@ const EXPORTS_DIR: &str = "exports";
 const NET_DIR: &str = "net";
 const STATE_DIR: &str = "state";
 
-/// The interval at which the nodes are asked whether their shards have ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// End a running network, and prepare the one that continues it.
@@ -139,7 +138,6 @@ impl RestartCommand {
         Ok(())
     }
 
-    /// Exports the stores of the ended shards, builds the new network, and prepares its replicas.
     fn continue_from(
         &self,
         old: &ArchivedNetwork,

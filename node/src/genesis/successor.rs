@@ -30,7 +30,6 @@ use std::sync::Arc;
 pub(super) struct OldStore {
     network: ArchivedNetwork,
     pub(super) node: NodeId,
-    /// The newest epoch.
     epoch: Epoch,
     store: Arc<Store>,
     /// The node's state directory, as an absolute path.
@@ -134,16 +133,17 @@ pub(super) struct Seat {
 }
 
 impl Seat {
-    /// Returns the name of its state directory.
     pub(super) fn name(&self) -> PathBuf {
         Path::new(&self.keys).with_extension("")
     }
 }
 
-/// Returns the seats of the operator with this name.
 pub(super) fn seats_of(book: &AddressBook, operator: &str) -> Vec<Seat> {
-    let own = book.holders.iter().filter(|(_, holder)| holder.operator.to_string() == operator);
-    own.map(|(node, holder)| Seat { node: *node, keys: holder.keys.clone() }).collect()
+    let own = book
+        .assignments
+        .iter()
+        .filter(|(_, assignment)| assignment.operator.to_string() == operator);
+    own.map(|(node, assignment)| Seat { node: *node, keys: assignment.keys.clone() }).collect()
 }
 
 /// Returns the store from which `seat`, one of the operator's `own`, continues. It is one of the
@@ -161,7 +161,7 @@ pub(super) fn source_of<'a>(
 /// Makes the state directory `dir` for a seat of the network with the genesis hash `hash`, unless
 /// it exists. `sibling` is a directory that was made from the same `source`.
 ///
-/// It is completed under a temporary name. A mark in the shard's old state directories then records
+/// It is completed under a temporary name. A marker file in the shard's old state directories then records
 /// that the first start is granted, and only after that does it get its name.
 pub(super) fn prepare(
     (seat, hash): (&Seat, Digest),

@@ -1,15 +1,10 @@
 //! Formats the summary of a genesis that the `smt-node genesis` commands print for review.
 //!
-//! The summary has the sections `network`, `restart`, `limits`, `accounts`, `seats` and `start`,
-//! each returned by the function of that name. All but `network` begin with an empty line, so
-//! callers can simply concatenate them.
-//!
-//! The *address book* is a file that accompanies the genesis. It lists each seat's network address
-//! (`places`), and each seat's operator and key file (`holders`).
+//! All sections but `network` begin with an empty line, so callers can simply concatenate them.
 
 use crate::admin::table::columns;
 use smt_base::host::socket_addr;
-use smt_genesis::address_book::{AddressBook, Holder};
+use smt_genesis::address_book::{AddressBook, Assignment};
 use smt_genesis::limits::{Bounds, explain, explain_bounds};
 use smt_genesis::operator::Operator;
 use smt_genesis::restart::REPORT_FILE;
@@ -38,7 +33,6 @@ pub(super) fn fingerprint(operator: &Operator) -> Fingerprint {
     Fingerprint::of(operator.digest().as_bytes())
 }
 
-/// Describes the network's genesis hash, kind, shards, money and proofs.
 pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String> {
     let kind = match genesis.kind() {
         NetworkKind::Development => {
@@ -124,9 +118,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     Ok(columns(&rows.into_iter().chain(continued).collect::<Vec<_>>()))
 }
 
-/// Describes a restart, in which a new genesis continues a stopped network. Lists the epoch at
-/// which each old shard ended, and what the *last cut* did. That cut is computed offline from data
-/// exported from the old replicas' stores, and completes whatever was still in flight.
+/// Describes a restart: the epoch at which each old shard ended, and what the [`LastCut`] did.
 pub(crate) fn restart(cut: &LastCut) -> String {
     let (report, sum) = (&cut.report, |of: fn(&Body) -> usize| cut.bodies().map(of).sum());
     let row = |end: &ShardEnd| {
@@ -201,7 +193,6 @@ pub(super) fn changes(old: &Genesis, new: &Genesis) -> anyhow::Result<String> {
     Ok(lines.chain(has_new_pool.then(|| "pool_key adds a shielded pool\n".to_owned())).collect())
 }
 
-/// Describes the network's limits, and the bounds on resources that follow from them.
 pub(super) fn limits(genesis: &Genesis) -> String {
     format!(
         "\nlimits\n{}{}",
@@ -249,13 +240,12 @@ pub(super) fn accounts(genesis: &Genesis) -> String {
     format!("\n{}{}", columns(&rows), more.unwrap_or_default())
 }
 
-/// Lists each seat with its key, and with its operator and address if the address book has them.
-/// The list ends with the fewest operators who could stop the network or create money.
 pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
-    let holders = book.map(|book| &book.holders).filter(|holders| !holders.is_empty());
+    let assignments =
+        book.map(|book| &book.assignments).filter(|assignments| !assignments.is_empty());
     let heading =
         |text: &str, is_known: bool| if is_known { text.to_owned() } else { String::new() };
-    let (is_held, is_placed) = (holders.is_some(), book.is_some());
+    let (is_held, is_placed) = (assignments.is_some(), book.is_some());
     let head = [
         ("seat", true),
         ("key", true),
@@ -267,25 +257,24 @@ pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
     for (shard, committee) in ShardAddress::all(genesis.level).zip(genesis.committees.iter()) {
         for (keys, replica) in committee.iter().zip(0..=u8::MAX) {
             let node = NodeId { shard, replica: ReplicaIndex(replica) };
-            let (place, holder) = (
+            let (place, assignment) = (
                 book.and_then(|book| book.places.get(&node)),
-                holders.and_then(|all| all.get(&node)),
+                assignments.and_then(|all| all.get(&node)),
             );
             rows.push([
                 format!("{shard}-{replica}"),
                 Fingerprint::from(&keys.ed25519).to_string(),
                 place.map(|place| place.addr.to_string()).unwrap_or_default(),
-                holder.map(|holder| holder.operator.to_string()).unwrap_or_default(),
-                holder.map(|holder| holder.keys.clone()).unwrap_or_default(),
+                assignment.map(|assignment| assignment.operator.to_string()).unwrap_or_default(),
+                assignment.map(|assignment| assignment.keys.clone()).unwrap_or_default(),
             ]);
         }
     }
     let size = genesis.committees.first().map_or(0, |committee| committee.len());
-    let risks = holders.map(|holders| risks(holders, size)).unwrap_or_default();
+    let risks = assignments.map(|assignments| risks(assignments, size)).unwrap_or_default();
     format!("\n{}{risks}{}", columns(&rows), book.and_then(loopback_warning).unwrap_or_default())
 }
 
-/// Explains how to prepare and start a replica with the key file `keys`.
 pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
     format!(
         "\nGive each replica a state directory of its own. Once, before its very first start, \
@@ -296,9 +285,7 @@ pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
     )
 }
 
-/// Returns the command that runs a replica of the network whose files are in `dir`.
 pub(super) fn run_command(genesis: &Genesis, dir: &Path, keys: &str, state: &str) -> String {
-    // If the network's limits bound its resources, suggest how much history to keep.
     let retain = Bounds::of(genesis)
         .map(|bounds| format!(" --retain-bytes {}", bounds.retention()))
         .unwrap_or_default();
@@ -311,8 +298,8 @@ pub(super) fn run_command(genesis: &Genesis, dir: &Path, keys: &str, state: &str
 
 /// Describes how many operators it takes to stop the network and to create money, given committees
 /// of `size` seats.
-fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
-    let seats = || holders.iter().map(|(node, holder)| (*node, &holder.operator));
+fn risks(assignments: &BTreeMap<NodeId, Assignment>, size: usize) -> String {
+    let seats = || assignments.iter().map(|(node, assignment)| (*node, &assignment.operator));
     let (first, stopped) = if is_mixed(seats()) {
         let warning = "WARNING: the committees are mixed, so all money is only as safe as the \
                        weakest one. No operator verifies the whole network,\n  and dishonest \
@@ -378,7 +365,6 @@ fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// Joins words as in `a, b and c`.
 fn list(words: &[String]) -> String {
     match words {
         [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),

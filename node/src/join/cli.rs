@@ -1,8 +1,8 @@
 //! The command line of `smt-node join`, which starts a node from an endpoint's URL and a trusted
 //! genesis hash.
 //!
-//! The command fetches and verifies the genesis and the addresses of some replicas, fills in the
-//! settings that the user has left out, and then runs the node as `smt-node run` does.
+//! The command fills in the settings that the user has left out, and then runs the node as
+//! `smt-node run` does.
 
 use super::endpoint::{self, Verified};
 use super::progress::Progress;
@@ -106,11 +106,8 @@ impl JoinCommand {
         } else {
             client.genesis()
         };
-        // Prefer the genesis from an earlier run, then the user's file, and then the endpoint's.
         let verified = endpoint::genesis(client.url(), reply, self.genesis_hash, kept, given)?;
         describe(&verified, &state)?;
-        // Refuse settings that cannot work, such as a follower without a saved identity on a closed
-        // network.
         admission::check(&settings, &verified.genesis, &state)?;
 
         let shard = shard(&verified, &state)?;
@@ -156,7 +153,6 @@ impl JoinCommand {
         let mut unsaved =
             self.save_in_wallet(&verified, None).inspect(|saved| say(saved)).map(|_| verified);
         let mut progress = Progress::new(&settings.bootnodes);
-        // Run the node, which calls the closure periodically with its running replica.
         run_observed(&settings, &mut |member| {
             if let Some(verified) = unsaved.take() {
                 self.save_in_wallet(&verified, Some(member.rpc()));
@@ -165,7 +161,6 @@ impl JoinCommand {
         })
     }
 
-    /// Reads a genesis file, and verifies it against `--genesis-hash`.
     fn read(&self, file: &Path) -> anyhow::Result<Verified> {
         let bytes = durable::read(file, MAX_GENESIS_BYTES)
             .with_context(|| format!("cannot read {}", file.display()))?;
@@ -215,7 +210,6 @@ impl JoinCommand {
     }
 }
 
-/// Prints a summary of the network that is being joined, and the node's state directory.
 fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::Result<()> {
     let shards = ShardAddress::count(genesis.level);
     say(&format!("genesis  {hash}, verified\nnetwork  kind: {}, shards: {shards}", genesis.kind()));
@@ -230,8 +224,6 @@ fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::
 /// spreads followers over the committees.
 fn shard(verified: &Verified, state: &Path) -> anyhow::Result<ShardAddress> {
     let (identity, random) = (Store::identity(state)?, RandomState::new());
-    // A store records the network and the node that it belongs to. Compare that record with the one
-    // that a follower of this shard would have written.
     let is_followed = |shard| {
         identity == Some(hex::encode(start::identity(verified.hash, NodeId::follower(shard))))
     };

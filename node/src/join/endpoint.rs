@@ -1,8 +1,6 @@
 //! Fetches the genesis and the bootnodes for `smt-node join`, from an endpoint that is not trusted.
 //!
-//! The genesis is verified against the hash that the user has given. The bootnodes are the replicas
-//! that the new node dials first. They are taken from *address records*, in each of which a replica
-//! has signed its own network addresses.
+//! The bootnodes are taken from signed [address records](AddressRecord).
 
 use anyhow::{Context as _, bail, ensure};
 use smt_api::methods::{GetBootnodes, GetHandOvers};
@@ -25,16 +23,13 @@ const BOOTNODES_MAX: usize = 8;
 
 /// A genesis that has been verified against the hash that the user has given.
 pub(super) struct Verified {
-    /// The bytes of the genesis file.
     pub(super) file: Vec<u8>,
     pub(super) genesis: Genesis,
-    /// The shards and committees at genesis.
     pub(super) network: Network,
     pub(super) hash: Digest,
 }
 
 impl Verified {
-    /// Decodes a genesis file. Fails unless its genesis hash equals `hash`.
     pub(super) fn new(file: Vec<u8>, hash: Digest) -> anyhow::Result<Verified> {
         let genesis = Genesis::from_bytes(&file, MAX_GENESIS_BYTES)
             .context("it is no genesis file that this release can read")?;
@@ -82,7 +77,6 @@ fn check_reported_hash(
     Ok(())
 }
 
-/// Extracts the genesis file from the endpoint's reply, and verifies it against `hash`.
 fn genesis_from_reply(
     url: &str,
     reply: Result<GenesisReply, ClientError>,
@@ -147,8 +141,6 @@ fn signed_records(
     records.into_iter().filter(|signed| check(signed).is_ok()).map(|signed| signed.record).collect()
 }
 
-/// Chooses the replicas to use as bootnodes, preferring those of `shard`, and returns their
-/// addresses.
 fn choose(mut records: Vec<AddressRecord>, shard: ShardAddress) -> Vec<PeerAddr> {
     // A loopback address helps only if the whole network runs on this machine. So prefer the
     // records that other machines can dial, which is what `is_plain(false)` tests.

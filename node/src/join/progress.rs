@@ -7,7 +7,6 @@ use smt_server::member::Member;
 use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
-/// The width of the progress bar, in characters.
 const BAR_CELLS: usize = 20;
 
 /// The maximum length of a line on a terminal, in characters. A longer line might wrap, and then
@@ -20,7 +19,6 @@ const LOG_PAUSE: Duration = Duration::from_secs(2);
 /// How long after the start the user gets advice if the node cannot reach a quorum of replicas.
 const ADVICE_DELAY: Duration = Duration::from_secs(15);
 
-/// The state of the progress display.
 pub(super) struct Progress {
     started: Instant,
     is_terminal: bool,
@@ -33,7 +31,6 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// Starts timing the join. `bootnodes` is only used in the advice about connection problems.
     pub(super) fn new(bootnodes: &[String]) -> Progress {
         let advice = format!(
             "smt-node: too few replicas answer; still trying. They may not have started yet, a \
@@ -51,8 +48,8 @@ impl Progress {
         }
     }
 
-    /// Prints the progress of the running node `member`. This is called several times a second. It
-    /// prints a final line when the node becomes ready, and nothing afterwards.
+    /// Prints the progress of the running node `member`. It prints a final line when the node
+    /// becomes ready, and nothing afterwards.
     pub(super) fn report(&mut self, member: &Member) {
         if self.is_done {
             return;
@@ -72,8 +69,6 @@ impl Progress {
         if let Some(advice) = self.advice.take_if(|_| is_alone) {
             self.print_permanent(&advice);
         }
-        // Show a bar while the state is being fetched, and at other times why the node is not
-        // ready.
         self.show(match status.syncing.zip(status.fetched_percent) {
             Some((text, percent)) => format!("{} {percent:3} % {text}", bar(percent)),
             None => health.reasons.into_iter().next().unwrap_or_default(),
@@ -88,8 +83,6 @@ impl Progress {
         say(line);
     }
 
-    /// Prints a progress line if it differs from the previous line. In a log, the line is also
-    /// skipped if the previous one is more recent than `LOG_PAUSE`.
     fn show(&mut self, line: String) {
         let is_due = |(shown, at): &(String, Instant)| {
             *shown != line && (self.is_terminal || at.elapsed() >= LOG_PAUSE)

@@ -1,18 +1,12 @@
-//! The command line of `smt-node light`, the light client. This file also implements the offline
-//! subcommands `verify`, `audit` and `export`.
+//! The command line of `smt-node light`, the light client.
 //!
 //! A proof file holds a recursive proof of the network's state, which consists of one header for
-//! each shard. The proof shows that the *sums of money* that the shards have sent and received add
-//! up. The headers can differ in age, so the proof also states the time of the *oldest header*. The
+//! each shard. The proof shows that the sums of money that the shards have sent and received add
+//! up. The headers can differ in age, so the proof also states the time of the oldest header. The
 //! sums are only known to be right up to that time.
 //!
-//! The file can also hold a *path*, a Merkle proof that leads from the proven root through one
-//! shard's header to an account, a payment or an entry of an object's state. A path can include a
-//! *link*, which proves that its shard's state continues the state in an earlier file.
-//!
-//! Proofs are checked with the network's own verifying keys, which are in its genesis and in its
-//! file `light.key`. Development networks use built-in keys instead, under which anybody can forge
-//! proofs.
+//! The file can also hold a [path](smt_verify::Path) from the proven root to an account, a payment
+//! or an entry of an object's state. A path can include a link to an earlier file.
 
 use super::fetch::{Fetch, fetch};
 use super::file::{path_of, read, refused};
@@ -120,7 +114,6 @@ struct Gap {
     max_gap: Option<MaxGap>,
 }
 
-/// Parses the value of `--max-gap`, which is a duration or `any`.
 fn parse_gap(text: &str) -> Result<MaxGap, humantime::DurationError> {
     if text == "any" {
         return Ok(MaxGap::ANY);
@@ -178,7 +171,6 @@ impl LightCommand {
     }
 }
 
-/// Reads a network's own verifying keys from its file `light.key`.
 fn light_key(file: &Path) -> Result<LightKey, Failure> {
     let bytes = durable::read(file, 2 * VERIFYING_KEY_BYTES)
         .map_err(|error| Failure::file(file, &error))?;
@@ -219,7 +211,6 @@ impl Kind {
     }
 }
 
-/// Verifies proof files against one network's genesis hash and key.
 struct Checker {
     genesis: Digest,
     key: Key,
@@ -230,8 +221,6 @@ struct Checker {
 }
 
 impl Checker {
-    /// Builds a checker from the flags. Whatever they leave out comes from the wallet's copy of the
-    /// genesis.
     fn new(
         choice: &Choice,
         genesis: Option<Digest>,
@@ -256,8 +245,6 @@ impl Checker {
         })
     }
 
-    /// Verifies the bytes of a proof file, and returns what they prove. The error is a message for
-    /// the user.
     fn verify(&self, bytes: &[u8]) -> Result<Verified, String> {
         let verified = match &self.key {
             None => smt_verify::verify_development_within(bytes, &self.genesis.0, self.max_gap),
@@ -303,7 +290,7 @@ impl Checker {
         Address(*address).to_bech32(hrp)
     }
 
-    /// Describes what a path proves. Returns the text, and the name and value of the JSON field.
+    /// Returns a description of what a path proves, and the name and value of its JSON field.
     fn describe(&self, path: &smt_verify::Path) -> (String, &'static str, Value) {
         match &path.shown {
             Shown::Account(Account { address, epoch, entry }) => {
@@ -363,8 +350,8 @@ impl Checker {
     }
 }
 
-/// Builds the report about a proof. It adds a line that says whom the user has to trust not to have
-/// forged the proof, which depends on who made the proving key.
+/// Builds the report about a proof, with a line that says whom the user has to trust not to have
+/// forged it.
 fn report_with_trust(trust: Trust, human: String, mut json: Value) -> Report {
     if let Some(json) = json.as_object_mut() {
         json.insert("trust".to_owned(), trust.as_str().into());
@@ -378,8 +365,6 @@ fn text(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| hex::encode(bytes), |text| format!("{text:?}"))
 }
 
-/// Runs `light verify`: verifies one file, and reports what it proves and how old that state is.
-/// With `--after`, also checks that the state continues the state in the earlier file.
 fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
     let checker = Checker::new(choice, flags.genesis, &flags.kind, &flags.gap)?;
     let bytes = read(&flags.file)?;
@@ -425,13 +410,11 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
     Ok(report_with_trust(checker.trust(), lines.join("\n"), json))
 }
 
-/// Returns a warning if the shard's header (`time_us`) or the proof's oldest header is old.
 fn age_warning(time_us: u64, oldest_us: u64) -> Option<&'static str> {
     let sums = "the oldest header is old, and the sums of money are only as recent as it";
     Date::of(time_us).warning.or(Date::of(oldest_us).warning.and(Some(sums)))
 }
 
-/// A time from a proof file, formatted with its age according to this machine's clock.
 struct Date {
     text: String,
     /// A warning if the time is old, or is that of the genesis.

@@ -1,10 +1,8 @@
 //! `smt-node light fetch`: assembles a proof file from a node's answers. It does not verify the
 //! proof, which is left to `light verify`.
 //!
-//! A file holds the recursive proof of the network's state. It can also hold a *path*, a Merkle
-//! proof from the proven root to an account, a payment or a value in an object's state. With
-//! `--after`, a *link* is inserted between the proof and the path. The link proves that the shard's
-//! header in this file continues the header in an earlier file.
+//! Behind the proof, a file can hold a [path](smt_verify::Path). With `--after`, a link to the
+//! earlier file is inserted between the two.
 
 use super::file::{path_of, read, refused};
 use crate::object::cli::Signer;
@@ -82,21 +80,18 @@ fn invalid(error: impl std::fmt::Display) -> Failure {
     Failure::text(Exit::Failed, "not_fetched", format!("the node's answer is invalid: {error}"))
 }
 
-/// Asks the node for its network's address prefix.
 fn prefix(client: &Client) -> Result<Hrp, Failure> {
     let prefix = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.address_prefix;
     Hrp::parse(&prefix).ok_or_else(|| invalid("it has an unknown address prefix"))
 }
 
-/// Returns the keys that the user can name in the node's network.
 fn keyring(choice: &Choice, client: &Client) -> Result<Keyring, Failure> {
     let level = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.level;
     Ok(Keyring { wallet_dir: choice.dir()?, hrp: prefix(client)?, level: Some(level) })
 }
 
 impl Subject {
-    /// Returns the subject that the flags name, or `None` if they name none. If `--account` is not
-    /// an address, it is looked up as the name of a key in the wallet.
+    /// Returns the subject that the flags name, or `None` if they name none.
     fn of_flags(
         choice: &Choice,
         flags: &Fetch,
@@ -134,7 +129,6 @@ impl Subject {
         })
     }
 
-    /// Fetches the newest proof, together with the path to this subject.
     fn fetch(self, client: &Client) -> Result<Vec<u8>, Failure> {
         // A reply's field `light` is a whole proof file: the proof followed by the path.
         let light = match self {
@@ -159,8 +153,6 @@ impl Subject {
     }
 }
 
-/// Runs `light fetch`: downloads the newest proof with the requested path and link, and writes the
-/// file. `choice` selects the wallet and the network, and `rpc` is the endpoint from `--rpc`.
 pub(super) fn fetch(
     choice: &Choice,
     rpc: Option<EndpointUrl>,

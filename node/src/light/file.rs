@@ -5,7 +5,6 @@ use smt_base::output::{Exit, Failure};
 use smt_verify::PROOF_FILE_VERSION;
 use std::path::Path;
 
-/// Builds the error with which a command rejects a proof file.
 pub(super) fn refused(error: impl std::fmt::Display) -> Failure {
     Failure::text(Exit::Failed, "proof_refused", error.to_string())
 }
@@ -27,8 +26,7 @@ pub(super) fn read(file: &Path) -> Result<Vec<u8>, Failure> {
     }
 }
 
-/// Unwraps `path`, the Merkle path in the proof file `file`, or fails if the file has none. Without
-/// such a path, a file proves nothing about a shard's state.
+/// Unwraps `path`, the Merkle path in the proof file `file`, or fails if the file has none.
 pub(super) fn path_of(
     file: &Path,
     path: Option<smt_verify::Path>,

@@ -1,5 +1,4 @@
 //! Converts a Groth16 proof and its verifying key to the JSON of snarkjs, an independent verifier.
-//! `smt-node light export` writes the result to files.
 
 use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
 use ark_groth16::{Proof, VerifyingKey};

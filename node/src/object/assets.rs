@@ -44,7 +44,6 @@ fn read(session: &Session, object: &FoundObject, getter: &str) -> Option<Value> 
     session.call_getter(object, method, NO_ARGUMENTS.to_vec(), false).ok()
 }
 
-/// Returns the line of `object show` that describes an asset.
 pub(super) fn line(session: &Session, object: &FoundObject) -> Option<(&'static str, String)> {
     let (asset, metadata) = (Asset::of(&object.description)?, Metadata::of(session, object)?);
     let name = one_line(&metadata.name);

@@ -9,8 +9,6 @@
 //! - With `--pay`, the call is sent as a payment to the object, with the method and the arguments
 //!   in the memo.
 //! - With `--simulate`, the node only reports what the mutator would answer and cost.
-//!
-//! An object's *description* lists the names, ids and types of its methods and events.
 
 use super::cli::Call;
 use super::operate::{self, Signing};
@@ -37,8 +35,7 @@ use std::time::{Duration, Instant};
 /// How long a call may take before the command tells the user that it is waiting.
 const WAIT_NOTICE_DELAY: Duration = Duration::from_secs(2);
 
-/// Runs `object call` in one of the ways that the module header lists. `key` loads the signing key,
-/// and is called only for a mutator.
+/// `key` loads the signing key, and is called only for a mutator.
 pub(super) fn run(
     session: &Session,
     flags: &Call,
@@ -127,7 +124,6 @@ pub(super) fn make(
         buy_missing_gas(&session.at(&object.address), &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
     }
-    // Tell the user which key signs.
     signer.announce(&method.name);
     let request = signer.begin(call, &flags.once)?;
     say(&format!("id {}", request.id));
@@ -135,7 +131,6 @@ pub(super) fn make(
         // Leaving this block drops `_running`, which cancels the note.
         let (_running, ended) = mpsc::channel::<()>();
         note_delay(flags.timeout, ended);
-        // If the object does not pay for the call, `advise` adds the commands that would help.
         let done = signer.attempt(call, &request, timeout);
         done.map_err(|failure| gas::advise(session, &object.address, failure))
     } else {
@@ -159,9 +154,8 @@ pub(super) fn terms_start(flags: &Call) -> String {
     }
 }
 
-/// Prints a note unless `ended` is closed soon. An object spends only a limited amount of gas
-/// per second on a caller, and the client library waits silently when that limit is reached.
-/// `timeout` is in seconds, and is only quoted in the note.
+/// Prints a note unless `ended` is closed soon. An object spends only a limited amount of gas per
+/// second on a caller, and the client library waits silently when that limit is reached.
 fn note_delay(timeout: u32, ended: mpsc::Receiver<()>) {
     std::thread::spawn(move || {
         if ended.recv_timeout(WAIT_NOTICE_DELAY) == Err(RecvTimeoutError::Timeout) {
@@ -199,7 +193,6 @@ fn simulate(
     ))
 }
 
-/// Sends a call with money as a payment, and reports the method's verified answer.
 fn call_paying(
     session: &Session,
     signer: &Signing,
@@ -229,7 +222,6 @@ fn call_paying(
         failure
     })?;
     let answer = values::read(&method.returns, &answer, session.hrp);
-    // Tell the user if an earlier command had already made this payment.
     let is_resumed = report.json.get("resumed") == Some(&json!(true));
     say(resumed(is_resumed, once.id.is_some()).trim_start());
     report.human = text(&method.returns, &answer);
@@ -305,12 +297,10 @@ fn define(of: &Type, lines: &mut Vec<String>) {
     }
 }
 
-/// Formats fields or arguments as `name: type, name: type`.
 fn listed(all: &[Named]) -> String {
     all.iter().map(|Named { name, of }| format!("{name}: {of}")).collect::<Vec<_>>().join(", ")
 }
 
-/// Lists an object's methods and events, and the types that they use.
 fn list_interface(object: &FoundObject) -> Report {
     let description = &object.description;
     let method = |method: &Method| {
@@ -335,7 +325,6 @@ fn list_interface(object: &FoundObject) -> Report {
             method.text
         )
     };
-    // A method is *listed* if clients can call it, and it is the program's rather than the SDK's.
     let methods = description
         .methods
         .iter()

@@ -1,13 +1,4 @@
-//! The subcommands and flags of `smt-node object …`. Their doc comments are the help text, and
-//! `object.rs` dispatches them.
-//!
-//! The help uses these terms:
-//!
-//! - A *module* is a program compiled to WebAssembly.
-//! - A *family* is a group of objects that always share a shard, and can call each other directly.
-//! - A *deposit* is the money that stays locked while a key or an object has storage.
-//! - A *sealed* object can never be upgraded or removed.
-//! - A *reply method* handles the reply to a message that an object has sent.
+//! The subcommands and flags of `smt-node object …`. Their doc comments are the help text.
 
 use crate::wallet::cli::{Common, parse_amount};
 use clap::{ArgGroup, Args, Subcommand};

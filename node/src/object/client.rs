@@ -18,9 +18,7 @@ use std::path::{Path, PathBuf};
 /// The library's name in npm, PyPI and crates.io.
 const PACKAGE: &str = "smt-client";
 
-/// Runs `object client` for a program's folder or for an existing object. Either one provides the
-/// *description* of the program's methods and types, from which the client is generated. `session`
-/// connects to a node, and is called only for an object.
+/// `session` connects to a node, and is called only if the source is an object.
 pub(super) fn run(
     flags: &Client,
     session: impl Fn() -> Result<Session, Failure>,
@@ -39,7 +37,6 @@ pub(super) fn run(
     )
 }
 
-/// Writes the client of a program whose folder has been compiled.
 pub(super) fn write_for_folder(
     flags: &Client,
     description: &Description,
@@ -113,7 +110,7 @@ fn confirm_replacing(
     yes: bool,
 ) -> Result<(), Failure> {
     let text = fs::read_to_string(path).unwrap_or_default().replace("\r\n", "\n");
-    if !text.lines().next().is_some_and(|line| line.ends_with(smt_codegen::MARK)) {
+    if !text.lines().next().is_some_and(|line| line.ends_with(smt_codegen::NOTICE)) {
         return Err(usage(format!(
             "{} exists and is no generated client: choose another --out",
             path.display()
@@ -131,7 +128,6 @@ fn confirm_replacing(
     confirm("Replace it?", yes)
 }
 
-/// Returns the folder in `out` that the library is copied to.
 fn copy_in(out: &Path, language: Language) -> PathBuf {
     out.join(if matches!(language, Language::Python) { "smt_client" } else { PACKAGE })
 }
@@ -157,8 +153,8 @@ fn has_package(out: &Path, language: Language) -> bool {
     found.unwrap_or(false)
 }
 
-/// Checks whether the npm project in `folder` has the package. Returns `None` if the search should
-/// continue in the parent folder, as Node's own search does.
+/// Returns `None` if the search for the package should continue in the parent folder, as Node's own
+/// search does.
 fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
     let manifest = fs::read(folder.join("package.json"))
         .ok()
@@ -173,8 +169,7 @@ fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
     }
 }
 
-/// Checks whether the `Cargo.toml` in `folder` depends on the package. Returns `None` if there is
-/// no manifest, so that the nearest one decides.
+/// Returns `None` if `folder` has no manifest, so that the nearest one decides.
 fn cargo_has(folder: &Path, copy: &Path) -> Option<bool> {
     let manifest = read_toml(&folder.join("Cargo.toml"))?;
     let wanted = ["dependencies", "dev-dependencies"]

@@ -3,9 +3,7 @@
 //!
 //! The *workbench* is the built-in page with which a developer inspects and calls the object.
 //!
-//! A *module* is the program compiled to WebAssembly, and its *description* lists its methods and
-//! stored fields. A program *fits* an object if it is compatible with the object's current program,
-//! so that the object can be upgraded.
+//! A program fits an object if the object can be upgraded to it.
 
 mod network;
 mod owner;
@@ -38,7 +36,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use watch::Sources;
 
-/// The interval at which the sources and the object's log are polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The object that an earlier run created for this folder, as saved in `target/smt-object.json`.
@@ -50,9 +47,7 @@ struct Remembered {
 
 /// Runs `object dev` until it is interrupted.
 ///
-/// First builds the program, connects to a network, creates or upgrades the folder's object, and
-/// starts the web server. Then loops, printing the object's operations and upgrading the object
-/// whenever a source file changes. A failed build or upgrade is reported, and the loop continues.
+/// A failed build or upgrade is reported, and the loop continues.
 pub(super) fn run(
     flags: &Dev,
     remote: Remote,
@@ -147,8 +142,6 @@ pub(super) fn run(
     }
 }
 
-/// Prepares an upgrade: asks for confirmation if it would delete stored data, publishes the
-/// program, and buys the storage and gas that the object lacks. Returns the program's hash.
 fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
@@ -167,7 +160,7 @@ fn prepare_upgrade(
     )
 }
 
-/// Builds the web site for the object. `is_own` tells whether this command has started the network.
+/// `is_own` tells whether this command has started the network.
 ///
 /// The workbench is given the genesis hash to verify answers against, unless the only source of
 /// that hash is the endpoint itself.
@@ -230,7 +223,6 @@ fn top_up_from_faucet(session: &Session, signer: &Signing) -> Result<(), Failure
     Ok(())
 }
 
-/// Prints the operations that have run on the object since the last poll.
 fn print_new_operations(session: &Session, object: &Address, query: &mut OperationsQuery) {
     // After an error, the next poll fetches the same operations.
     let Ok(page) = session.remote.call::<methods::GetOperations>(query) else { return };

@@ -1,20 +1,17 @@
 //! Makes an object's raw state readable, for `object state`, `object replay` and previews of
 //! upgrades.
 //!
-//! The state is a map from byte strings to byte strings, and an *entry* here is one key with its
-//! value. A program declares named, typed *fields*, which its `Description` lists. Each field is
-//! stored in one or more entries, whose keys begin with the field's name and a zero byte. The rest
-//! of the key depends on the kind of field:
+//! The state is a map from byte strings to byte strings. Each field that the program's
+//! [`Description`] lists is stored in one or more entries, whose keys begin with the field's name
+//! and a zero byte. The rest of the key depends on the kind of field:
 //!
 //! - A single value has nothing more in its key.
 //! - A list has an entry for each position.
-//! - A *presence* field has an entry for each user who is currently online.
+//! - A presence field has an entry for each user who is currently online.
 //! - A table has an entry for each row, under the row's key. The entries of its secondary indexes
 //!   are marked by the byte `INDEX`. `sdk/object/src/table` documents these keys.
 //!
 //! The last three kinds also store their length, under the key that ends after the zero byte.
-//!
-//! The parameter `hrp` is the network's Bech32 prefix, which is needed to format addresses.
 
 use ciborium::Value;
 use smt_api::values;
@@ -23,8 +20,8 @@ use smt_ledger::objects::{
 };
 use smt_types::address::Hrp;
 
-/// A presence field holds one value for each user who is present. In the key of such a value, this
-/// byte follows the field's name and precedes the user's address.
+/// In the key of a user's value in a presence field, this byte follows the field's name and
+/// precedes the user's address.
 const PRESENT: u8 = b'v';
 
 /// The readable name of an entry, and the type of its value, both decoded from the entry's key.
@@ -45,15 +42,13 @@ enum Content {
 }
 
 impl DecodedKey {
-    /// Decodes an entry's key. If the key matches no field of the program, the raw key serves as
-    /// the name.
+    /// If `key` matches no field of the program, the raw key serves as the name.
     pub(super) fn of(key: &[u8], description: &Description, hrp: Hrp) -> DecodedKey {
         let known =
             description.state.iter().find_map(|field| DecodedKey::in_field(field, key, hrp));
         known.unwrap_or_else(|| DecodedKey { name: raw(key), content: Content::Unknown })
     }
 
-    /// Formats a value that is stored in this entry.
     pub(super) fn show(&self, value: &[u8], hrp: Hrp) -> String {
         match &self.content {
             Content::Data(of) => values::read(of, value, hrp).to_string(),
@@ -121,7 +116,6 @@ fn raw(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_owned)
 }
 
-/// Formats a CBOR value of the type `of` as JSON.
 fn show(of: &Type, value: &Value, hrp: Hrp) -> Option<String> {
     let mut cbor = Vec::new();
     ciborium::into_writer(value, &mut cbor).ok()?;

@@ -1,16 +1,12 @@
 //! Reports the gas of objects and keys, and implements `object rates`.
 //!
-//! An object pays for its callers' gas up to a *rate* per second. It has one rate for each
-//! *member*, whom its program names, and one for all other callers together, the *guests*.
+//! An object pays for its callers' gas up to its [`Rates`].
 //!
-//! Gas is prepaid. A *holder* is a key or an object that has a balance of gas. Part of an object's
-//! balance (`kept`) is a reserve that guests cannot spend. A call is accepted only while at least
-//! `CALL_GAS` is available to it. `FEE_GAS` is the gas that costs as much as one payment's fee.
+//! Part of an object's balance (`kept`) is a reserve that guests cannot spend. A call is accepted
+//! only while at least `CALL_GAS` is available to it.
 //!
 //! An object that another object has created can share its creator's balance and rates.
 //! `GasInfo::sponsor` is the address that they belong to.
-//!
-//! A *sealed* object can never be upgraded or removed, and its rates can only rise.
 
 use super::cli::SetRates;
 use super::operate::Signing;
@@ -39,7 +35,6 @@ const SIMPLE_CALL_GAS: u64 = 190_000;
 /// The remark that follows an estimated number of calls, because the estimate considers only gas.
 const CAVEAT: &str = "storage may run out first";
 
-/// Lines of output, each with its label.
 type Lines = Vec<(&'static str, String)>;
 
 /// Returns how much gas a new object gets for `amount` of money, or the default gas if no amount is
@@ -53,14 +48,12 @@ pub(super) fn initial_gas(session: &Session, amount: Option<Amount>) -> Result<u
     }
 }
 
-/// Formats an amount of gas with its price.
 pub(super) fn priced(session: &Session, gas: u64) -> String {
     let price =
         session.price_of_gas(gas).map(|price| format!(", worth {price}")).unwrap_or_default();
     format!("{gas} gas{price}")
 }
 
-/// Formats lines with their labels aligned in a column.
 pub(super) fn labelled(all: impl IntoIterator<Item = (&'static str, String)>) -> String {
     lines(all.into_iter().map(|(label, text)| format!("{label:8} {text}")))
 }
@@ -136,8 +129,7 @@ pub(super) fn describe(
 }
 
 /// Returns the gas of each successful call among an object's newest operations, by method id. The
-/// result is empty if the request fails, as it does for anybody but the owner on a closed
-/// (access-restricted) network.
+/// result is empty if the request fails, as it does for anybody but the owner on a closed network.
 fn recent_costs(session: &Session, object: &FoundObject) -> BTreeMap<u32, Vec<u64>> {
     // Page backwards from the end of the log.
     let before = Some(Decimal(u64::MAX));
@@ -196,7 +188,6 @@ fn waiting_causes(info: &GasInfo, refill: &str) -> Vec<String> {
     causes
 }
 
-/// Returns advice with the command that buys the object as much gas as a new object gets.
 fn refill_advice(session: &Session, info: &GasInfo) -> String {
     let price =
         session.price_of_gas(FIRST_GAS).map_or("MONEY".to_owned(), |price| price.to_string());
@@ -259,8 +250,6 @@ fn rates_text(Rates { member, guests }: Rates) -> String {
     format!("{member} gas a second for each member, and {guests} for all guests together")
 }
 
-/// Runs `object rates`: sets the rates of an object that the signer owns. A rate that is not
-/// given stays unchanged. Asks for confirmation if the object is sealed.
 pub(super) fn change_rates(
     session: &Session,
     signer: &Signing,

@@ -1,8 +1,7 @@
 //! The commands that inspect an object: `watch`, `logs`, `replay` and `state`.
 //!
 //! The node returns arguments, answers and state as raw bytes. The commands decode them with the
-//! object's *description*, which lists the types of its methods, events and fields. An *entry* here
-//! is a key and its value in the object's state.
+//! object's [description](smt_ledger::objects::Description).
 //!
 //! A failure with `Exit::Unfinished` is temporary, so `watch` and `logs` wait and retry.
 
@@ -22,7 +21,6 @@ use smt_ledger::objects::{INIT, MethodKind, Named, Plain, Type};
 use smt_types::registry::RETRY;
 use std::time::Duration;
 
-/// The interval at which the node is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Prints a line immediately, even an empty one. Fails if standard output has been closed.
@@ -36,14 +34,12 @@ fn print(line: &str) -> Result<(), Failure> {
 struct Outage(bool);
 
 impl Outage {
-    /// Records a failed request, and prints `why` if this begins an outage.
     fn begin(&mut self, why: &str) {
         if !std::mem::replace(&mut self.0, true) {
             say(&format!("waiting for the node: {why}"));
         }
     }
 
-    /// Records a successful request, and tells the user if this ends an outage.
     fn end(&mut self) {
         if std::mem::take(&mut self.0) {
             say("the node answers again");
@@ -123,12 +119,10 @@ fn argument(value: &Value, named: &Named) -> String {
     }
 }
 
-/// Formats an operation for a log, with long values shortened.
 pub(super) fn line(session: &Session, object: &FoundObject, record: &OperationRecord) -> String {
     operation(session, object, record, shortened)
 }
 
-/// Formats an operation with its log lines, events and messages. `show` formats each value.
 fn operation(
     session: &Session,
     object: &FoundObject,
@@ -224,8 +218,6 @@ fn operation(
     output::lines(lines)
 }
 
-/// Runs `object logs`: polls the node for the object's operations and prints them. By default it
-/// prints new operations until interrupted. With `--once`, it prints past operations and returns.
 pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     // `u64::MAX` starts beyond the end of the log, so that only new operations are printed.
@@ -274,7 +266,6 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
     }
 }
 
-/// Formats an entry that an operation has read or changed, with its values before and after.
 fn entry(session: &Session, object: &FoundObject, touched: &Touched) -> String {
     let place = DecodedKey::of(&touched.key.0, &object.description, session.hrp);
     let value = |bytes: &Option<HexBytes>| {
@@ -288,8 +279,6 @@ fn entry(session: &Session, object: &FoundObject, touched: &Touched) -> String {
     }
 }
 
-/// Runs `object replay`: has the node rerun a past operation, and reports the operation, the
-/// entries that it read or changed, and its fuel.
 pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let query = ReplayQuery {

@@ -26,7 +26,6 @@ struct Manifest {
     workspace: Workspace,
 }
 
-/// The parts of a manifest's `[workspace]` table that this module reads.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Workspace {
@@ -35,8 +34,6 @@ struct Workspace {
     dependencies: toml::Table,
 }
 
-/// Creates the folder of a new program as a copy of the example `template`, and sets up its
-/// dependency on the SDK. The folder's name becomes the package's name.
 pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failure> {
     let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let is_good = name.starts_with(|first: char| first.is_ascii_alphabetic())
@@ -179,8 +176,6 @@ fn sdk_of_members(root: &Path, folder: &Path) -> Option<String> {
     }
 }
 
-/// Formats a relative path dependency from the package in `folder` to the package in `other`. Both
-/// arguments are absolute.
 fn by_path(folder: &Path, other: &Path) -> String {
     format!("path = {}", quoted(&relative(folder, other).to_string_lossy()))
 }

@@ -1,8 +1,7 @@
 //! Chooses the key that signs for the `object` commands, and submits operations with that key.
 //!
 //! Each call has a [request id](smt_wallet::ids). So its answer is verified, and repeating an
-//! interrupted command continues the call instead of making a second one. Calls are signed for the
-//! network whose genesis the wallet has stored (*pinned*).
+//! interrupted command continues the call instead of making a second one.
 //!
 //! On a development network, the default signer is the *key for objects*, an unencrypted key that
 //! the wallet creates for this purpose only.
@@ -31,7 +30,6 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The default time limit for a call.
 pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The time limit for all the calls that upload one compiled program.
@@ -40,10 +38,8 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(180);
 /// How far a shard's time may lag behind ours, in microseconds, before we doubt the endpoint.
 const DOUBTFUL_LAG_US: u64 = 60_000_000;
 
-/// The name of the file that holds the key for objects.
 const KEY_FILE: &str = "objects.key";
 
-/// A call of a mutator.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Call<'a> {
     pub(super) object: Address,
@@ -82,8 +78,8 @@ pub(super) struct Signing {
 impl Signer {
     /// Loads the key that the flags name, or else the wallet's only key.
     ///
-    /// On a development network, the default is the key for objects, which needs no passphrase. No
-    /// recovery phrase restores that key, so it must not own anything on other networks.
+    /// No recovery phrase restores the key for objects, so it must not own anything outside
+    /// development networks.
     pub(crate) fn key(&self, keyring: &Keyring) -> Result<SecretKey, Failure> {
         if self.is_key_for_objects(keyring.hrp) {
             return key_for_objects(&keyring.wallet_dir);
@@ -91,7 +87,6 @@ impl Signer {
         signing_key(keyring, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
     }
 
-    /// Returns whether the flags select the key for objects, and that key does not exist yet.
     pub(super) fn would_create_key(&self, dir: &Path, hrp: Hrp) -> bool {
         self.is_key_for_objects(hrp) && !dir.join(KEY_FILE).exists()
     }
@@ -153,7 +148,6 @@ impl Signing {
         }
     }
 
-    /// Chooses a call's id.
     pub(super) fn begin(&self, call: Call<'_>, once: &Once) -> Result<Request, Failure> {
         let (object, arguments) = (self.address(call.object), blake3::hash(call.arguments));
         let terms = format!("{}{object}, arguments {arguments:.32}", Call::start(call.name));
@@ -272,7 +266,6 @@ fn failure(error: Error) -> Failure {
     Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused)
 }
 
-/// Loads the wallet's key for objects. The first command that signs or logs in creates it.
 fn key_for_objects(dir: &Path) -> Result<SecretKey, Failure> {
     let path = dir.join(KEY_FILE);
     if !path.exists() {

@@ -1,7 +1,6 @@
 //! `object hand-over`: gives an object to another owner.
 //!
-//! In this file, *hand-over* means that transfer of ownership. It is unrelated to the hand-over
-//! between committees.
+//! This transfer of ownership is unrelated to the hand-over between committees.
 
 use super::cli::{FIRST_UNITS, HandOver};
 use super::operate::Signing;
@@ -15,8 +14,6 @@ use smt_base::output::{Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_cost, units_for};
 use smt_types::{Address, Digest};
 
-/// Runs `object hand-over`: asks for confirmation, and then has the registry of the object's shard
-/// record the new owner.
 pub(super) fn hand_over(
     session: &Session,
     signer: &Signing,
@@ -59,8 +56,6 @@ pub(super) fn confirm_hand_over(
         "If you hand {name} over, the {kind} {owner} gets all your rights to it, its deposit and \
          its gas. Only the new owner can give it back. Hand it over?"
     );
-    // Ask the question and buy the supplies for the signer's key, with no program to upload
-    // (`None`). Then move them to the object.
     buy_missing(session, signer, (None, supplies), (Some(&question), yes))?;
     supplies.transfer_to(session, signer, &object.address)?;
     Ok((object.address, format!("{name} belongs to {owner} now")))

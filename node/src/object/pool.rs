@@ -1,9 +1,7 @@
-//! Creates a network's shielded pool and buys gas for withdrawals from it, on behalf of the wallet's
-//! commands for private payments.
-//!
-//! The genesis fixes the pool's parameters and thereby its address, but somebody still has to
-//! create the object. That takes four steps: publish the pool's program, create the object, give it
-//! storage and gas (its *supplies*), and upload the proving key that wallets need for transfers.
+//! Creates a network's shielded pool, and buys gas for withdrawals from it. The genesis fixes the
+//! pool's parameters and thereby its address, but somebody still has to create the object. That
+//! takes four steps: publish the pool's program, create the object, give it storage and gas, and
+//! upload the proving key that wallets need for transfers.
 //!
 //! Each step first checks what is missing, so repeating an interrupted command continues the work.
 
@@ -47,8 +45,7 @@ pub(super) fn buy_gas(
     Ok(signer.key)
 }
 
-/// Creates the pool, gives it its first storage and gas, and uploads its proving key to it. Without
-/// `flags`, this creates the pool of a development network, at no cost to the user.
+/// Without `flags`, this creates the pool of a development network, at no cost to the user.
 ///
 /// # Errors
 /// The file is not the key that the genesis names, or any error of `object publish`.

@@ -2,10 +2,6 @@
 //! stored data first lists that data through this module.
 //!
 //! An upgrade is previewed by downloading the state and running the upgrade locally.
-//!
-//! An *entry* here is a key and its value in the object's state, unless it is called a log entry. A
-//! program declares named *fields*, such as lists and tables, and each field is stored in one or
-//! more entries. The program's `Description` lists its fields, and a *module* is its compiled code.
 
 use super::entries::{is_value, within};
 use super::operate::CALL_TIMEOUT;
@@ -36,7 +32,6 @@ const ENTRY_GAS: u64 = 4 * MAX_FUEL;
 /// have more units than this.
 const DOWNLOAD_UNITS: u32 = 1 << 15;
 
-/// All entries of an object's state.
 type State = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// An upgrade that was tried out on a copy of the state.
@@ -100,7 +95,6 @@ pub(super) fn upgrade(
     object: &Address,
     module: &[u8],
 ) -> Result<Preview, Failure> {
-    // Fetch the module that the object runs now, verified against a certified header.
     let (FoundObject { description: old, .. }, running) =
         session.verified(&session.format_address(object), CALL_TIMEOUT)?;
     let running = running.ok_or_else(|| usage("a built-in object cannot be upgraded"))?;
@@ -218,7 +212,7 @@ fn collect_pages(
 }
 
 /// Returns the entries that hold a field's values, without bookkeeping such as its length or
-/// indexes. All keys of a field begin with its name and a zero byte.
+/// indexes.
 fn of_field<'a>(
     state: &'a State,
     field: &'a Field,
@@ -229,12 +223,10 @@ fn of_field<'a>(
         .filter(|(key, _)| is_value(field, key))
 }
 
-/// Counts the entries of a field that exist in `before` but not in `after`.
 fn lost(field: &Field, [before, after]: [&State; 2]) -> usize {
     of_field(before, field).filter(|(key, _)| !after.contains_key(*key)).count()
 }
 
-/// Formats the line which reports that `count` entries of `field` are deleted.
 fn loss(field: &Field, count: usize) -> String {
     format!(
         "- {}: {count} {} deleted",
@@ -243,7 +235,6 @@ fn loss(field: &Field, count: usize) -> String {
     )
 }
 
-/// Describes how an upgrade changes the values of a field, with an example.
 fn changes(
     session: &Session,
     field: &Field,

@@ -1,15 +1,15 @@
 //! Verifies which program an object really runs, before an `object` command relies on that.
 //!
-//! A program's *description* maps a method's name to the id that the user signs. An endpoint that
+//! A program's [`Description`] maps a method's name to the id that the user signs. An endpoint that
 //! forged descriptions could therefore make the user sign any call. Three steps prevent that:
 //!
-//! - The program's hash is read from the registry in *signed state*, that is, with a Merkle proof
+//! - The program's hash is read from the registry in signed state, that is, with a Merkle proof
 //!   that leads to a certified header.
 //! - The program's WebAssembly module is downloaded and checked against that hash.
 //! - The description is extracted from the module.
 //!
-//! The exception is a *closed* network, which one organisation runs with restricted access. It
-//! serves no proofs about its registry, so its endpoint is trusted for the hash.
+//! The exception is a closed network. It serves no proofs about its registry, so its endpoint is
+//! trusted for the hash.
 
 use super::session::{FoundObject, Session};
 use smt_api::methods;
@@ -24,7 +24,6 @@ use smt_types::{Address, Canonical as _, Digest};
 use smt_wallet::network::Network;
 use std::time::{Duration, Instant};
 
-/// The interval at which signed state is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Session {
@@ -113,7 +112,6 @@ impl Session {
     }
 }
 
-/// Extracts a module's description. Fails with the reason if a network would refuse the module.
 pub(super) fn description_of(module: &[u8]) -> Result<Description, Failure> {
     describe(module).map_err(|failure| Failure::foreign(Exit::Failed, &failure.kind, &failure.text))
 }

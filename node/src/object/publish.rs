@@ -1,10 +1,8 @@
 //! Uploads programs, creates objects and upgrades them, for `object publish`, `object create` and
 //! `object dev`.
 //!
-//! A *module* is a program compiled to WebAssembly, and `init` is its constructor.
-//!
-//! On a network with prices, an object needs *supplies*: units of storage, and gas. `buy_missing`
-//! first buys them for the signer's key, and `Supplies::transfer_to` then moves them to the object.
+//! On a network with prices, an object needs [`Supplies`]. `buy_missing` first buys them for the
+//! signer's key, and `Supplies::transfer_to` then moves them to the object.
 //!
 //! The parameter `ask` is a pair of an optional question that the user must confirm along with the
 //! price, and the flag `--yes`, which skips the confirmation.
@@ -31,14 +29,10 @@ use smt_types::gas::LEAST_GAS;
 use smt_types::{Address, Digest};
 use std::time::{Duration, Instant};
 
-/// The interval at which the progress of an upgrade is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The longest wait for an upgrade to finish.
 const UPGRADE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Runs `object publish`: compiles or reads a module, publishes it, and creates an object that runs
-/// it. With `--upgrade`, previews and then upgrades an existing object instead.
 pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Result<Report, Failure> {
     let module = if flags.program.is_dir() {
         compile_program(&flags.program)?.0
@@ -145,12 +139,10 @@ pub(super) fn upload(
     module: Option<&[u8]>,
 ) -> Result<(), Failure> {
     let Some(module) = module else { return Ok(()) };
-    // Tell the user which key signs.
     signer.announce(CALLS);
     signer.publish(&session.registry(), module).map(drop)
 }
 
-/// Creates another object of a published program.
 pub(super) fn create(
     session: &Session,
     signer: &Signing,
@@ -162,8 +154,6 @@ pub(super) fn create(
     create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes)
 }
 
-/// Creates an object according to the flags, and reports its address and how many calls its gas
-/// will pay for.
 fn create_from(
     session: &Session,
     signer: &Signing,
@@ -225,8 +215,7 @@ pub(super) fn deploy(
     buy_missing(session, signer, (new, supplies), ask)?;
     upload(session, signer, new)?;
     let mut values = vec![bytes(&program.0), bytes(arguments)];
-    // With `--near`, a third argument puts the object into the family of that address, whose
-    // objects can call each other directly.
+    // With `--near`, a third argument puts the object into the family of that address.
     values.extend(session.near.map(|near| bytes(&near.0)));
     let answer = call(session, signer, RegistryMethod::Create, &values);
     let answer = answer.map_err(|failure| {

@@ -1,8 +1,6 @@
 //! Buys storage and gas for the `object` commands.
 //!
 //! A purchase is a payment to a shard's registry, whose memo states what is bought and for whom.
-//! Storage is sold in units of 64 KiB, and its price is a *deposit* that is refunded when the
-//! storage is released.
 //!
 //! Repeating an interrupted command never buys anything twice:
 //!
@@ -37,7 +35,6 @@ const COMMAND_GAS: u64 = CALL_GAS + 16_000_000;
 /// The gas for uploading and compiling one byte of a program's WebAssembly module, rounded up.
 const MODULE_BYTE_GAS: u64 = 200;
 
-/// Formats a number of storage units with their size in KiB.
 pub(super) fn units(count: u32) -> String {
     let kib = u64::from(count).saturating_mul(UNIT_BYTES >> 10);
     format!("{count} {} ({kib} KiB)", if count == 1 { "unit" } else { "units" })
@@ -118,8 +115,6 @@ pub(super) fn buy_missing(
     Ok(())
 }
 
-/// Calls `buy_missing` for a command that needs nothing but gas for the key's own calls. `ask` is
-/// the pair `(question, yes)` of that function.
 pub(super) fn buy_missing_gas(
     session: &Session,
     signer: &Signing,
@@ -209,7 +204,6 @@ impl Purchase {
         }
         // Compute the registry's address locally, so that a node cannot redirect the payment.
         let payee = session.registry();
-        // This is the network according to the genesis that the wallet has stored.
         let network = session.pinned()?;
         // When checking whether a key can afford the purchase, leave out payments that an
         // interrupted command may have signed. Those payments are continued, and their money may
@@ -264,7 +258,6 @@ impl Purchase {
         })
     }
 
-    /// Builds the error, with advice, for a key that cannot pay `total`.
     fn insufficient_funds(&self, session: &Session, signer: &Signing, total: u64) -> Failure {
         let (key, holder) = (
             session.format_address(&signer.key.public().address()),
@@ -304,7 +297,6 @@ pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result
     Ok(gas)
 }
 
-/// Returns the total cost of payments, given as amounts and memos, including the fee of each.
 fn with_fees<'a>(session: &Session, payments: impl Iterator<Item = &'a (Amount, String)>) -> u64 {
     let fee = session.prices().map_or(0, |prices| prices.fee.0);
     payments.map(|(amount, _)| amount.0.saturating_add(fee)).fold(0, u64::saturating_add)

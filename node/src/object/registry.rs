@@ -1,5 +1,4 @@
-//! Helpers for calling a shard's registry. The registry is the built-in object that manages
-//! programs, objects, storage and gas.
+//! Helpers for calling a shard's registry.
 
 use super::operate::{Call, Signing};
 use super::session::{FoundObject, Session, usage};
@@ -32,8 +31,6 @@ pub(super) fn call_for_amount(
     ciborium::from_reader(call(session, signer, method, arguments)?.as_slice()).map_err(unreadable)
 }
 
-/// Tells the user which key signs, calls a mutator of the registry at the given address, and waits
-/// for the outcome. Returns the answer as CBOR.
 pub(super) fn call_at(
     registry: Address,
     signer: &Signing,
@@ -45,14 +42,12 @@ pub(super) fn call_at(
     Ok(signer.operate(Call { object: registry, name, method: method as u32, arguments })?.answer)
 }
 
-/// Encodes a method's arguments, usually given as a tuple, as CBOR.
 pub(super) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
     Ok(bytes)
 }
 
-/// Fails if the object has an owner other than the signer's key.
 pub(super) fn check_owner(
     session: &Session,
     signer: &Signing,
@@ -68,7 +63,6 @@ pub(super) fn check_owner(
     })
 }
 
-/// Wraps bytes, such as a hash, an address or a part of a file, as a CBOR argument.
 pub(super) fn bytes(bytes: &[u8]) -> ciborium::Value {
     ciborium::Value::Bytes(bytes.to_vec())
 }

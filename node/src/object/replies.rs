@@ -1,9 +1,8 @@
 //! Lists an object's pending messages, and implements `object retry`.
 //!
-//! An object can send a message to another object. The message is *pending* until the reply has
-//! arrived and the sender has handled it in a *reply method*. If that method fails, the message
-//! stays pending until somebody retries the method, by calling the reserved method id `RETRY` with
-//! the message's number.
+//! A message is pending until its reply has arrived and the sender's reply method has handled it.
+//! If that method fails, the message stays pending until somebody retries the method, by calling
+//! the reserved method id `RETRY` with the message's number.
 
 use super::cli::Retry;
 use super::operate::{Call, Signing};
@@ -13,7 +12,6 @@ use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, lines};
 use smt_types::registry::RETRY;
 
-/// Returns the labelled lines about an object's pending messages, for `object show`.
 pub(super) fn pending(object: &FoundObject) -> Vec<(&'static str, String)> {
     let count = object.info.pending;
     let text = format!(

@@ -62,7 +62,6 @@ fn named_arguments(session: &Session, method: &Method, bytes: &[u8]) -> Result<V
         .ok_or_else(|| bad("the arguments do not fit the method"))
 }
 
-/// Prints the call, what it gives away, and what it costs.
 fn describe(
     session: &Session,
     request: &WalletRequest,

@@ -1,11 +1,10 @@
 //! The connection through which the `object` commands look up and read objects.
 //!
-//! The node is not trusted. A network is *pinned* when the wallet has stored its genesis, against
-//! which the node's claims can then be checked.
+//! The node is not trusted. Its answers are checked against the genesis that the wallet has
+//! [pinned](Session::pinned).
 //!
-//! A program's *description* lists the names, ids and types of its methods. A *holder* is a key or
-//! an object that has storage or gas. Each shard has two built-in objects, which users can name
-//! without an address: `registry`, and `table`, a simple table of strings.
+//! Each shard has two built-in objects, which users can name without an address: `registry`, and
+//! `table`, a simple table of strings.
 
 use super::cli::Signer;
 use crate::wallet::choice::Choice;
@@ -29,7 +28,6 @@ use smt_wallet::remote::Remote;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
-/// The interval at which a quota is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The most shards that a command searches for a program. Beyond them, the user has to name one.
@@ -38,25 +36,19 @@ const SEARCHED_SHARDS_MAX: usize = 81;
 /// One command's connection to a network.
 #[derive(Clone, Debug)]
 pub(super) struct Session {
-    /// The client for the network's endpoints.
     pub(super) remote: Remote,
     /// What the node reported about itself and its network when the session was opened.
     pub(super) info: NodeInfo,
-    /// The network's address prefix.
     pub(super) hrp: Hrp,
     /// The shard in which the command works: it calls that shard's registry, and uses the storage
     /// and gas that the signer has there. It is the node's own until something selects another.
     pub(super) shard: ShardAddress,
-    /// If set, new objects are created in the same *family* as this address. A family is a group of
-    /// objects in one shard that can call each other directly.
+    /// If set, new objects are created in the same family as this address.
     pub(super) near: Option<Address>,
-    /// The flags that select the wallet and the network.
     choice: Choice,
-    /// The cached result of the method `pinned`.
     pinned: OnceLock<Network>,
 }
 
-/// An object, with the node's information about it and its program's description.
 #[derive(Debug)]
 pub(super) struct FoundObject {
     pub(super) address: Address,
@@ -112,12 +104,10 @@ impl Session {
         Session { near: Some(address), ..self.at(&address) }
     }
 
-    /// Returns a session that works in the shard of `object`.
     pub(super) fn at(&self, object: &Address) -> Session {
         Session { shard: object.shard(self.info.level), ..self.clone() }
     }
 
-    /// Makes the session work in `shard`, if the user has named one.
     pub(super) fn in_shard(self, shard: Option<ShardAddress>) -> Result<Session, Failure> {
         let Some(shard) = shard else { return Ok(self) };
         if shard.level() != self.shard.level() {
@@ -208,7 +198,6 @@ impl Session {
         self.keyring().ok()?.address(&name.parse().ok()?).ok()
     }
 
-    /// Encodes the arguments that the user has typed for `method`.
     pub(super) fn arguments(&self, method: &Method, given: &[String]) -> Result<Vec<u8>, String> {
         let named = &|name: &str| self.named_key(name);
         values::arguments(method, given, values::Addresses { hrp: self.hrp, named })
@@ -220,8 +209,6 @@ impl Session {
         let wanted = self.hrp.as_str();
         match Address::parse(text) {
             Ok((found, address)) if found == self.hrp => Ok(address),
-            // A development network may be a copy of the address's network, so there `in_a_copy`
-            // adds the same address with the development prefix.
             Ok((found, address)) => Err(usage(format!(
                 "the address belongs to another network: its prefix is {} instead of {wanted}{}",
                 found.as_str(),
@@ -239,7 +226,6 @@ impl Session {
         registry_of(self.shard)
     }
 
-    /// Returns the address of the registry in the shard of `object`.
     pub(super) fn registry_for(&self, object: &Address) -> Address {
         registry_of(object.shard(self.info.level))
     }
@@ -311,7 +297,6 @@ impl Session {
         self.prices().ok_or_else(|| Failure::text(Exit::Failed, "no_prices", text))
     }
 
-    /// Returns the amount of money that buys `gas`.
     pub(super) fn price_of_gas(&self, gas: u64) -> Result<Amount, Failure> {
         self.need_prices()?.price_of_gas(gas).ok_or_else(|| usage("no amount buys so much gas"))
     }
@@ -324,12 +309,10 @@ impl Session {
         }
     }
 
-    /// Fetches the gas balance of `holder`, and the rates at which it sponsors its callers.
     pub(super) fn gas(&self, holder: &Address) -> Result<GasInfo, Failure> {
         self.remote.call::<methods::GetGas>(&self.holder_query(holder))
     }
 
-    /// Fetches the size and usage of the storage quota of `holder`.
     pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
         self.remote.call::<methods::GetQuota>(&self.holder_query(holder))
     }
@@ -352,7 +335,6 @@ impl Session {
     }
 }
 
-/// Finds a callable method by name. The error lists the available methods.
 pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
     let callable = || description.methods.iter().filter(|method| method.is_listed());
     callable().find(|method| method.name == name).ok_or_else(|| {

@@ -1,11 +1,5 @@
 //! The commands that manage the storage and the gas of objects and keys: `show`, `fund`, `release`,
 //! `remove`, and sealing.
-//!
-//! A *holder* is a key or an object. Its *quota* is the storage for which it has paid a deposit,
-//! counted in units of 64 KiB.
-//!
-//! *Releasing* storage or gas returns it to the registry for a refund. *Sealing* an object gives up
-//! the right to upgrade or remove it, so its deposit stays locked for ever.
 
 use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
@@ -21,7 +15,6 @@ use smt_ledger::objects::{RegistryMethod, units_for};
 use smt_types::{Address, Digest, ShardAddress};
 use std::time::Duration;
 
-/// The longest wait for a removal to finish.
 const REMOVE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Resolves `name` to the address of a key, or of an object that exists.
@@ -32,7 +25,6 @@ pub(super) fn holder(session: &Session, name: &str) -> Result<Address, Failure> 
     }
 }
 
-/// Resolves `name` to a holder's address, or returns the signer's address if there is no name.
 fn holder_or_own(
     session: &Session,
     signer: &Signing,
@@ -51,9 +43,6 @@ pub(super) fn may_have_published(quota: &QuotaInfo, program: Digest) -> bool {
     quota.programs.contains(&program.into()) || quota.programs.len() >= QUOTA_PROGRAMS_MAX
 }
 
-/// Runs `object show`: reports a holder's storage and gas, and the programs that it has published.
-/// For an object, also reports its program, owner, balance, pending messages and any failing
-/// scheduled call.
 pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failure> {
     let (address, quota) = (session.format_address(holder), session.quota(holder)?);
     let object = holder.is_object().then(|| session.find(&address)).transpose()?;
@@ -130,8 +119,6 @@ pub(super) fn with_shard(session: &Session, mut report: Report) -> Result<Report
     Ok(report)
 }
 
-/// Runs `object fund`: buys storage, gas or both for a holder, and then reports the holder as
-/// `show` does.
 pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<Report, Failure> {
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
     let object =
@@ -198,7 +185,7 @@ pub(super) fn release(
             &format!("{address} has no {nothing}"),
         );
     }
-    // The key pays for its calls of the registry. `None` adds no question to that about the price.
+    // The key pays for its calls of the registry.
     buy_missing_gas(session, signer, (None, flags.yes))?;
     pay_back(session, signer, &holder, (count, with_gas), "")
 }
@@ -219,7 +206,6 @@ pub(super) fn confirm_seal(
              longer be released, and its rates can only rise",
             session.quota(&object.address)?.deposit.0
         ));
-        // An object that spends its creator's gas will need its own afterwards.
         gas::warn_if_shared(session, &object.address)?;
     }
     // This asks the question even if the key has enough gas for the call.
@@ -320,7 +306,6 @@ fn remove_object(
     check_owner(session, signer, &found)?;
     let object = found.address;
     let freed = session.quota(&object)?.units;
-    // Print what would be deleted, ask for confirmation, and buy gas for the call if necessary.
     buy_missing_gas(session, signer, (Some(&preview::removal(session, &object)?), yes))?;
     call(session, signer, RegistryMethod::Remove, &(bytes(&object.0),))?;
     if session.await_quota(&object, REMOVE_TIMEOUT, |quota| quota.used_bytes.0 == 0)?.is_none() {

@@ -16,7 +16,6 @@ macro_rules! files {
 /// path within `sdk` and the content. The crate's build script generates the list.
 const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
-/// The files of the Python client library.
 const PYTHON: [(&str, &str); 40] = files!("../../../sdk/python/smt_client/", "smt_client/":
     "__init__.py" "babyjub.py" "background.py" "blocking.py" "calls.py" "channel.py" "clock.py"
     "codec.py" "committee.py" "connection.py" "download.py" "endpoints.py" "error.py" "evidence.py"
@@ -25,7 +24,6 @@ const PYTHON: [(&str, &str); 40] = files!("../../../sdk/python/smt_client/", "sm
     "proofs.py" "py.typed" "registry.py" "reply.py" "request.py" "requirements.txt" "sender.py"
     "stream.py" "trace.py" "verdict.py" "wallet.py" "watchdog.py"
 );
-/// The files of the TypeScript client library.
 const TYPESCRIPT: [(&str, &str); 5] = [
     // Without this `package.json`, a CommonJS project would load the library as CommonJS.
     (
@@ -38,14 +36,12 @@ const TYPESCRIPT: [(&str, &str); 5] = [
     ("smt-client/react.d.ts", include_str!("../../../sdk/typescript/dist/react.d.ts")),
 ];
 
-/// Writes a file, and creates its parent folders.
 pub(super) fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) -> Result<(), Failure> {
     let path = folder.join(name);
     let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     made.and_then(|()| std::fs::write(&path, content)).map_err(|error| Failure::file(&path, &error))
 }
 
-/// Returns the paths and contents of the files that make up a copy of the client library.
 pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
     let files = match language {
         Language::Typescript => &TYPESCRIPT[..],

@@ -9,7 +9,6 @@ use smt_api::wire::Hex32;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
 use std::time::{Duration, Instant};
 
-/// The pause between two requests for the trace.
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// Waits until the trace of a successful call is complete, and prints its steps. `report` is the

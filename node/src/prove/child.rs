@@ -13,7 +13,6 @@ use tokio::task::JoinHandle;
 
 /// First pause before a restart. It doubles up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_secs(1);
-/// Longest pause before a restart.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Checks that this machine can prove the network, and returns the name of the global proof's
@@ -40,8 +39,6 @@ pub fn needed_circuits(genesis: &Genesis) -> Vec<&'static str> {
 /// it has none.
 fn key_of(genesis: &Genesis) -> Result<NetworkKey, String> {
     let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
-    // `LightKey` has only the verifying keys, from the genesis or built in for development.
-    // `NetworkKey` adds their circuits.
     if LightKey::of(genesis).map_err(|error| error.to_string())?.is_none() {
         return Err(if genesis.is_development() {
             format!(
@@ -87,7 +84,6 @@ pub fn spawn(circuits: Option<PathBuf>, url: String) -> JoinHandle<()> {
     })
 }
 
-/// Starts one prover process, and waits until it exits.
 async fn run(circuits: Option<&Path>, url: &str) -> std::io::Result<std::process::ExitStatus> {
     let mut command = Command::new(installation::program()?);
     command.args(["prove", "--child", "--rpc", url]);

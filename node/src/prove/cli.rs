@@ -1,12 +1,8 @@
 //! The command line and the main loop of `smt-node prove`.
 //!
-//! There are two circuits. `Step` proves a triangle of shards from their signed headers, and `Join`
-//! combines the proofs of three triangles into one.
-//!
-//! A `Worker` decides what to prove next, and a `Source` talks to the node. This file loads the
-//! circuits and their proving keys, and carries out the worker's decisions. A development network's
-//! proving key is generated locally on first use. Any other network has its own key, which the user
-//! must supply.
+//! A [`Worker`] decides what to prove next, and a [`Source`] talks to the node. A development
+//! network's proving key is generated locally on first use. Any other network has its own key,
+//! which the user must supply.
 
 use super::source::Source;
 use crate::installation::{find_circuit, key_folder};
@@ -90,7 +86,6 @@ pub struct ProveCommand {
     child: bool,
 }
 
-/// Prints a line on standard error, which may be closed.
 fn say(text: &str) {
     output::say(&format!("prover: {text}"));
 }
@@ -171,7 +166,6 @@ impl ProveCommand {
         }
     }
 
-    /// Checks the flags and the installed circuits against the network, and runs the main loop.
     fn work(&self, source: Source) -> anyhow::Result<()> {
         let (tiling, home) = (source.origin.tiling, self.triangle);
         // The smallest triangles with a proof are those that one `Step` covers. Reject a
@@ -197,13 +191,11 @@ impl ProveCommand {
             .run()
     }
 
-    /// Prints a line of JSON if --json is set.
     fn print_json(&self, line: &Value) -> io::Result<()> {
         if self.json { output::print(&line.to_string()) } else { Ok(()) }
     }
 }
 
-/// The state of a running prover.
 struct Session<'a> {
     command: &'a ProveCommand,
     source: Source,
@@ -216,12 +208,8 @@ struct Session<'a> {
 }
 
 impl Session<'_> {
-    /// Loads the `Step` circuit, and then carries out the worker's actions in a loop. Returns once
-    /// `--count` proofs have been made and submitted. Failed requests to the node are retried after
-    /// a pause.
     fn run(mut self) -> anyhow::Result<()> {
         self.open(self.source.key.circuits().next().context("the network has no circuit")?)?;
-        // `trust` tells who could forge proofs, which depends on who made the proving key.
         say(&format!("readers of these proofs are told: {}", self.source.key.trust()));
         let (started, mut left) = (Instant::now(), self.command.count.unwrap_or(u64::MAX));
         loop {
@@ -266,7 +254,6 @@ impl Session<'_> {
             Entry::Occupied(open) => return Ok(open.into_mut()),
             Entry::Vacant(vacant) => vacant,
         };
-        // `Usage` measures time and memory. `own_hash` is `None` for a built-in development key.
         let (given, mut usage) = (self.command.circuits.as_deref(), Usage::start());
         ensure!(
             given.is_some() || circuit.own_hash().is_none(),
@@ -312,7 +299,6 @@ impl Session<'_> {
                 return Ok(false);
             }
         };
-        // Record the cost of computing the inputs, under the name `hints`.
         usage.stage("hints");
         say(&format!("proving triangle {triangle} in round {round}"));
         let (points, _) = prover

@@ -1,10 +1,6 @@
 //! Fetches what a prover needs from one endpoint, and submits the finished proofs.
 //!
-//! A `Step` proves a triangle of shards from their signed headers, and a `Join` combines the proofs
-//! of three triangles.
-//!
-//! `smt_proofs::Worker`, which decides what `smt-node prove` does next, reads the network through
-//! the trait `smt_proofs::Source`. This file implements that trait over JSON-RPC.
+//! This file implements [`smt_proofs::Source`] over JSON-RPC.
 
 use anyhow::{Context, ensure};
 use smt_api::convert::{hand_overs, header_signatures};
@@ -22,7 +18,7 @@ use smt_ledger::StateParts;
 use smt_proofs::{RoundProof, Rounds, WorkError};
 use smt_types::crypto::Field;
 use smt_types::genesis::VerifyingKeys;
-use smt_types::header::{CertifiedHeader, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChanges};
 use smt_types::hierarchy::root_over;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::signer::RealChecker;
@@ -39,7 +35,6 @@ use std::time::Duration;
 /// How many times a request is retried if the node is busy, or lacks a header that should arrive
 /// soon.
 const RETRIES: usize = 3;
-/// The pause before each retry.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
 /// The maximum number of concurrent requests. It is low because several provers may share the 64
 /// connections that an endpoint allows per address.
@@ -80,12 +75,11 @@ pub fn header(client: &Client, query: &SnapshotQuery) -> anyhow::Result<Certifie
     certified(client.call::<methods::GetSnapshot>(query)?)
 }
 
-/// Decodes a node's reply into a header with its signatures, without verifying them.
 fn certified(Snapshot { header, signatures, .. }: Snapshot) -> anyhow::Result<CertifiedHeader> {
     Ok(CertifiedHeader {
         header: SnapshotHeader::from_bytes(&header.0, MAX_MESSAGE_BYTES)?,
         // Leave `changes` empty, because the circuits do not use it.
-        changes: LinkChanges::default(),
+        changes: ChannelChanges::default(),
         signatures: Bounded::truncated(header_signatures(&signatures)?),
     })
 }
@@ -179,8 +173,7 @@ impl Source {
         self.client.call::<M>(params)
     }
 
-    /// Returns the genesis headers and committees of the shards in `triangle`. They are fetched on
-    /// first use, and then cached.
+    /// Returns the genesis headers and committees of the shards in `triangle`.
     fn triangle_genesis(&self, triangle: ShardAddress) -> anyhow::Result<Arc<TriangleGenesis>> {
         let mut genesis_cache = self.genesis_cache.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = genesis_cache.get(&triangle) {
@@ -272,7 +265,6 @@ impl smt_proofs::Source for Source {
         Ok(Some(found))
     }
 
-    /// Returns the genesis headers of the shards in `triangle`.
     fn genesis(&self, triangle: ShardAddress) -> Result<Vec<SnapshotHeader>, WorkError> {
         Ok(self.triangle_genesis(triangle).map_err(failed)?.headers.clone())
     }
@@ -328,7 +320,6 @@ impl smt_proofs::Source for Source {
         Ok(parts.and_then(|parts| StateParts::from_bytes(&parts.0, MAX_MESSAGE_BYTES).ok()))
     }
 
-    /// Returns all committees that `shard` has had, with the verified hand-overs between them.
     fn succession(&self, shard: ShardAddress) -> Result<Succession, WorkError> {
         self.committees(shard)
             .with_context(|| format!("reading the committees of shard {shard}"))

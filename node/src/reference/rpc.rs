@@ -2,9 +2,7 @@
 //! `smt-node reference`.
 //!
 //! Each page has a Markdown template in `rpc/`. Its `{{name}}` placeholders are filled with values
-//! from the code, so that the page stays up to date. The values are constants, default limits,
-//! tables of methods and types, and a *worked example*: one fixed payment with its receipt and
-//! proofs.
+//! from the code, so that the page stays up to date.
 //!
 //! Methods and types are read from the API's OpenRPC document. The parameter `types` is always that
 //! document's map from type names to JSON schemas.
@@ -17,7 +15,9 @@ use smt_api::convert::MEMO_LENGTH_OFFSET;
 use smt_api::describe::{Describe as _, label, required};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::example;
-use smt_api::methods::{COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, MethodRow, Needs};
+use smt_api::methods::{
+    COMMON_ERRORS, CUT_AGE_EPOCHS, CUT_AGE_SECONDS, METHODS, MethodSpec, Needs,
+};
 use smt_api::openrpc::{self, API_VERSION};
 use smt_api::schema::{
     HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, PAYMENTS_PER_CALL_MAX, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX,
@@ -41,7 +41,6 @@ use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Canonical, Domain, ShardAddress};
 use std::collections::BTreeMap;
 
-/// The text for each placeholder, by name.
 type Placeholders = BTreeMap<&'static str, String>;
 
 /// The cursor in examples. It follows epoch 5 of a network with one shard.
@@ -67,8 +66,6 @@ pub fn pages() -> Vec<(&'static str, String)> {
     TEMPLATES.iter().map(|(name, template)| (*name, fill(template, &values))).collect()
 }
 
-/// Replaces each `{{name}}` in `template` with its value. Panics if a placeholder is unknown or
-/// unclosed.
 fn fill(template: &str, values: &Placeholders) -> String {
     let mut parts = template.split("{{");
     let mut text = parts.next().unwrap_or_default().to_owned();
@@ -160,16 +157,14 @@ fn limits(config: &RpcConfig) -> Placeholders {
     .into()
 }
 
-/// Returns the placeholders for the generated tables and sections: methods, types, errors, the
-/// stages of a payment, and the domain separators of hashes.
 fn tables() -> Placeholders {
     let document = openrpc::document();
     let types = &document["components"]["schemas"];
     let error = json!({ "jsonrpc": "2.0", "id": 1, "error": RpcError::example() });
-    let name = |method: &MethodRow| {
+    let name = |method: &MethodSpec| {
         format!("[`{0}`](rpc-methods.md#{1})", method.name, anchor(method.name))
     };
-    let method = |method: &MethodRow| {
+    let method = |method: &MethodSpec| {
         row(&[
             &name(method),
             method.permission.word(),
@@ -224,7 +219,6 @@ fn tables() -> Placeholders {
     .into()
 }
 
-/// Returns the placeholders for the worked example, a signed payment with its receipt and proofs.
 fn worked_example() -> Placeholders {
     let signed = example::signed_payment();
     let (payment, called) = (&signed.payment, example::signed_operation());
@@ -279,9 +273,8 @@ fn worked_example() -> Placeholders {
     .into()
 }
 
-/// Renders one method's section, with its parameters, reply, errors and an example call.
 /// `described` is the method's entry in the OpenRPC document.
-fn method_section(method: &MethodRow, described: &Value, types: &Value) -> String {
+fn method_section(method: &MethodSpec, described: &Value, types: &Value) -> String {
     let mut text = format!("## `{}`\n\n{}\n\n", method.name, method.summary);
     let params = list(&described["params"])
         .map(|param| (string(&param["name"]), &param["schema"], param["required"] == true));
@@ -308,7 +301,7 @@ fn method_section(method: &MethodRow, described: &Value, types: &Value) -> Strin
 /// Returns the parameters of an example call. They are written by hand for methods whose generated
 /// example would not be valid or helpful, such as `smt_subscribe`, whose topics need different
 /// parameters.
-fn call_example(method: &MethodRow) -> Value {
+fn call_example(method: &MethodSpec) -> Value {
     match method.name {
         "smt_subscribe" => {
             json!({
@@ -347,13 +340,11 @@ fn call_example(method: &MethodRow) -> Value {
     }
 }
 
-/// Renders one type's section, with its description and the table of its fields or values.
 fn type_section(name: &str, schema: &Value, types: &Value) -> String {
     let table = type_table(schema, types).unwrap_or_default();
     format!("## {name}\n\n{}\n\n{table}", string(&schema["description"])).trim_end().to_owned()
 }
 
-/// Renders a table of an enum's values, or of a struct's fields with the optional ones last.
 fn type_table(schema: &Value, types: &Value) -> Option<String> {
     if schema["oneOf"].is_array() {
         let value = |value: &Value| {
@@ -415,8 +406,7 @@ fn kinds(kinds: &[ErrorKind]) -> String {
     kinds.iter().map(|kind| format!("`{kind}`")).collect::<Vec<_>>().join(", ")
 }
 
-/// Formats how much a call of `method` counts against a client's rate limit.
-fn cost(method: &MethodRow) -> String {
+fn cost(method: &MethodSpec) -> String {
     match method.cost_per_item {
         Some(field) => format!("{} per item of `{field}`", method.cost),
         None => method.cost.to_string(),
@@ -434,7 +424,6 @@ fn link(label: &str, types: &Value) -> String {
     label.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns the URL fragment that links to a one-word Markdown heading.
 fn anchor(heading: &str) -> String {
     heading
         .to_ascii_lowercase()

@@ -1,8 +1,8 @@
 //! Chooses the addresses at which a node listens, and those that it announces to its peers.
 //!
 //! Each address comes from the settings of `smt-node run` if it is set there. Otherwise it comes
-//! from the node's *entry* (a `Place`) in the address book, the file that lists the replicas'
-//! addresses at genesis. Without either, the node is reachable only from its own machine.
+//! from the node's [`Place`] in the address book. Without either, the node is reachable only from
+//! its own machine.
 
 use super::settings::RunSettings;
 use anyhow::{Context, ensure};
@@ -17,20 +17,15 @@ const LISTEN_DEFAULT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOS
 /// The address for clients if neither the settings nor the address book have one.
 pub(crate) const RPC_DEFAULT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9401);
 
-/// The addresses of this node.
 pub(super) struct Addresses {
-    /// The address at which the node listens for peers.
     pub(super) listen: Multiaddr,
     /// The addresses to announce to peers. If this is empty, the node announces its listen address
     /// once the port is known.
     announce: Vec<Multiaddr>,
-    /// The address at which the node listens for JSON-RPC clients.
     pub(super) rpc: SocketAddr,
 }
 
 impl Addresses {
-    /// Chooses the addresses of `node` from the settings and its `entry` in the address book. Fails
-    /// if a replica would have no address to announce.
     pub(super) fn of(
         settings: &RunSettings,
         entry: Option<&Place>,
@@ -104,7 +99,6 @@ fn may_lead_to(entry: &Multiaddr, listen: SocketAddr) -> bool {
     is_here && all_interfaces(entry).is_some_and(|any| any.port() == listen.port())
 }
 
-/// Returns the socket address that listens on all interfaces, at the port of `entry`.
 fn all_interfaces(entry: &Multiaddr) -> Option<SocketAddr> {
     let port = entry.to_string().rsplit('/').next()?.parse().ok()?;
     let any = if entry.to_string().starts_with("/ip6/") {

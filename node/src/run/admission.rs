@@ -1,8 +1,8 @@
 //! Checks the settings for admission to a closed network, before `smt-node run` or `smt-node join`
 //! starts a node.
 //!
-//! Anybody can run a follower of an *open* network. On a *closed* network, a replica serves a node
-//! that has no seat only if the replica was started with `--admit` and that node's peer id.
+//! Anybody can run a follower of an open network. On a closed network, a replica serves a node that
+//! has no seat only if the replica was started with `--admit` and that node's peer id.
 //!
 //! Operators admit peers by a setting instead of a certificate or a vote, because one organisation
 //! runs all nodes of a closed network.

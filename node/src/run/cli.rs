@@ -1,7 +1,4 @@
-//! The command line of `smt-node run`, and the loop that supervises the running node.
-//!
-//! A *member* is a running replica or follower together with its JSON-RPC endpoint. *Discovery* is
-//! the background task that finds other replicas and keeps their addresses up to date.
+//! The command line of `smt-node run`, and the loop that supervises the running [`Member`].
 
 use super::settings::RunSettings;
 use super::start::start;
@@ -202,7 +199,6 @@ impl RunCommand {
     }
 }
 
-/// A callback that is given the running node several times a second.
 type Observer<'a> = &'a mut dyn FnMut(&Member);
 
 /// Runs a node until it is interrupted, and calls `observe` several times a second meanwhile.
@@ -261,13 +257,11 @@ async fn serve(
     }
 }
 
-/// Starts a prover as a child process, if `circuits` is set and the network can be proven.
 fn start_prover(
     settings: &RunSettings,
     genesis: &Genesis,
     rpc: SocketAddr,
 ) -> Option<JoinHandle<()>> {
-    // Without `circuits`, this node leaves proving to others.
     let circuits = settings.circuits.as_deref()?;
     match child::provable(genesis, Some(circuits)) {
         Ok(_) => Some(child::spawn(Some(circuits.to_owned()), format!("http://{rpc}"))),

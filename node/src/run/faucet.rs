@@ -1,9 +1,5 @@
 //! Checks the settings of a faucet (`--faucet-key`) against the network, and fills in the defaults
 //! of its limits.
-//!
-//! A faucet gives a test or development network's money to clients who ask for it. It has three
-//! limits: the size of a default payment (`amount`), the daily total for one client
-//! (`client_daily`), and the daily total for all clients (`daily`).
 
 use super::settings::RunSettings;
 use anyhow::ensure;

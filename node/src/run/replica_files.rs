@@ -1,12 +1,5 @@
 //! Reads a node's files for `smt-node run`, and checks them against each other before anything else
 //! starts. If two files do not match, the error names both.
-//!
-//! - The genesis file lists the public keys of each seat's first holder.
-//! - The optional *address book* lists each seat's network address and peer id.
-//! - The *key file* has a replica's secret keys. Keys that were made after genesis, to take over a
-//!   seat, come with their network's genesis hash in the field `joins`.
-//! - The *identity* is the libp2p key from which the peer id is derived. The key file contains an
-//!   identity, and a file in the state directory can override it.
 
 use smt_base::durable;
 use smt_consensus::Network;
@@ -245,7 +238,6 @@ impl ReplicaFiles {
             });
         }
         let mut secrets = keys.secrets();
-        // If the key file names no seat, find the seat by its public key.
         let Some(node) = keys.node.or_else(|| seat_of(&network, &secrets.key())) else {
             return Err(FilesError::NoSeat {
                 keys: key_file.to_owned(),
@@ -378,7 +370,6 @@ impl ReplicaFiles {
     }
 }
 
-/// Returns the seat that the genesis gives to this key, if any.
 fn seat_of(network: &Network, key: &PublicKey) -> Option<NodeId> {
     network.committees.iter().find_map(|committee| {
         let replica = committee.indices().find(|replica| committee.seats(*replica, key))?;
@@ -390,7 +381,6 @@ fn seat_of(network: &Network, key: &PublicKey) -> Option<NodeId> {
 /// to wait.
 const QUICK_SHARDS_MAX: usize = 729;
 
-/// The public information about a network: genesis, committees, genesis hash and address book.
 type Public = (Genesis, Network, Digest, Option<AddressBook>);
 
 /// Reads and validates the genesis, and computes its committees and its hash. Also reads the

@@ -1,8 +1,6 @@
 //! The settings of `smt-node run` and `smt-node join`, with their defaults and validation.
 //!
-//! The values are merged from the defaults, a TOML file, environment variables and flags. The doc
-//! comments of the fields are copied into the book's reference. A `Broken` is a validation error,
-//! which names a setting, its value, and the rule that the value breaks.
+//! The doc comments of the fields are copied into the book's reference.
 
 use serde::{Deserialize, Deserializer, Serialize};
 use smt_api::RpcConfig;
@@ -164,7 +162,6 @@ impl Settings for RunSettings {
                 return broken("listen", text, RULE);
             }
         }
-        // A *place* is an IP address or a DNS name, with a TCP port other than 0.
         if let Some(text) = self.announce.iter().find(|text| !is_place(text)) {
             return broken("announce", text, ADDRESS);
         }
@@ -210,9 +207,8 @@ impl RunSettings {
     /// Returns the archive settings of a node with the state directory `state`, or `None` if the
     /// node keeps no archive.
     ///
-    /// An archive holds the shard's history as files. A node has one if `archive` is set, or if no
-    /// `retain_*` setting limits its history. Fails if `archive_urls` is set for a node without an
-    /// archive.
+    /// A node has one if `archive` is set, or if no `retain_*` setting limits its history. Fails if
+    /// `archive_urls` is set for a node without an archive.
     pub(crate) fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
         let keeps_all = (self.retain_epochs, self.retain_bytes) == (0, 0);
         let chosen = ArchiveSettings::choose(
@@ -231,9 +227,6 @@ impl RunSettings {
         }
     }
 
-    /// Checks the faucet's settings. `faucet_url` must be public, and excludes `faucet_key`. The
-    /// limits require `faucet_key`, and those that are set must satisfy `faucet_amount` ≤
-    /// `faucet_client_daily` ≤ `faucet_daily`.
     fn check_faucet(&self) -> Result<(), Broken> {
         if let Some(url) = &self.faucet_url {
             let broken = |rule: &str| Broken::new("faucet_url", format!("{url:?}"), rule);
@@ -281,9 +274,6 @@ fn amount<'de, D: Deserializer<'de>>(from: D) -> Result<Option<NonZeroU64>, D::E
 }
 
 /// Checks the number of epochs to keep: 0 (all) or at least [`RETAINED_MIN`].
-///
-/// # Errors
-/// The violated rule.
 pub(crate) fn check_retained(epochs: u64) -> Result<(), Broken> {
     if epochs == 0 || epochs >= RETAINED_MIN {
         return Ok(());

@@ -3,14 +3,6 @@
 //! The order of the steps matters. The files are checked and the RPC port is bound first, so that a
 //! mistake there creates no store. Other files in the state directory are changed only after the
 //! store is open, because its lock keeps a second node out.
-//!
-//! A *member* is a running replica or follower together with its JSON-RPC endpoint. A follower has
-//! no seat in a committee and does not vote. *Discovery* is the background task that finds other
-//! replicas, through the signed *address records* that replicas exchange.
-//!
-//! The *address book* is an optional file that lists each seat's address and operator at genesis. A
-//! *bootnode* is a running replica whose address the operator has given, and through which the node
-//! finds the others.
 
 use super::addresses::Addresses;
 use super::replica_files::{ReplicaFiles, read_genesis};
@@ -62,17 +54,15 @@ pub async fn start(
 ) -> anyhow::Result<(Member, DiscoveryTask, Arc<Genesis>)> {
     let Inputs { files, next_secrets, faucet_key, genesis_dir, state, clock } =
         read_inputs(settings).await?;
-    // A follower of a closed network needs a saved peer id, and an open network takes no `admit`.
     admission::check(settings, &files.genesis, &state)?;
     if let Some(key) = &faucet_key {
-        // A faucet needs a network whose money has no value, and an account in this node's shard.
         faucet::check(key.public().address(), &files.genesis, files.node.shard)?;
     }
     let addresses = choose_addresses(settings, &files)?;
     let is_first_start = first_start::is_permitted(&state);
     check_store_is_not_lost(&files, &state, is_first_start)?;
     ensure!(
-        !exported::is_marked(&state),
+        !exported::is_recorded(&state),
         "this store was exported for a restart of the network, so new payments here would not \
          count. Start the new network in a new state directory. Only if all operators have called \
          the restart off, delete {}",
@@ -130,11 +120,9 @@ pub async fn start(
 
     let faucet = open_faucet(settings, faucet_key, development_faucet_key, &view.genesis, &state)?;
     let listener = add_admin_token(server::bind(addresses.rpc)?, &state)?;
-    // The *front* is the side of the member that clients use.
     let front = Front { listener, config: settings.rpc.clone(), faucet, wrapper };
     let retention = choose_retention(settings, &view.genesis);
     let mut member = Member::start(opened, view.clone(), front, retention).await?;
-    // Start the task that acts on the operator's approvals of committee changes.
     member.attend(Approvals::of(&state), candidate);
 
     let (discovery, peer_addr) =
@@ -143,21 +131,17 @@ pub async fn start(
     Ok((member, discovery, view.genesis.clone()))
 }
 
-/// What a node reads before it starts.
 struct Inputs {
     files: ReplicaFiles,
     /// The keys from `--next-keys`, which are to take over the replica's seat.
     next_secrets: Option<ReplicaSecrets>,
     /// The key from `--faucet-key`.
     faucet_key: Option<SecretKey>,
-    /// The directory that holds the genesis file.
     genesis_dir: PathBuf,
-    /// The state directory.
     state: PathBuf,
     clock: Clock,
 }
 
-/// Reads the genesis, the address book and the keys that the settings name, and starts the clock.
 async fn read_inputs(settings: &RunSettings) -> anyhow::Result<Inputs> {
     let genesis = required(&settings.genesis, "genesis")?.to_owned();
     let genesis_dir = genesis.with_file_name("");
@@ -189,7 +173,6 @@ async fn read_inputs(settings: &RunSettings) -> anyhow::Result<Inputs> {
     Ok(Inputs { files, next_secrets, faucet_key, genesis_dir, state, clock })
 }
 
-/// Returns the path of a required setting, or an error that explains how to set `key`.
 fn required<'a>(path: &'a Option<PathBuf>, key: &str) -> anyhow::Result<&'a Path> {
     let upper = key.to_uppercase();
     path.as_deref().with_context(|| {
@@ -197,7 +180,6 @@ fn required<'a>(path: &'a Option<PathBuf>, key: &str) -> anyhow::Result<&'a Path
     })
 }
 
-/// Chooses the node's addresses from the settings and its entry in the address book.
 fn choose_addresses(settings: &RunSettings, files: &ReplicaFiles) -> anyhow::Result<Addresses> {
     // Keys that were made after genesis may run on another machine than the book lists for their
     // seat. Ignore the entry if such a replica has its own `listen` setting.
@@ -230,10 +212,9 @@ fn check_store_is_not_lost(
     Ok(())
 }
 
-/// Returns the name of each seat's operator, as far as the address book lists them.
 fn operator_names(book: Option<&AddressBook>) -> BTreeMap<NodeId, String> {
-    let holders = book.into_iter().flat_map(|book| &book.holders);
-    holders.map(|(node, holder)| (*node, holder.operator.to_string())).collect()
+    let assignments = book.into_iter().flat_map(|book| &book.assignments);
+    assignments.map(|(node, assignment)| (*node, assignment.operator.to_string())).collect()
 }
 
 /// The peers that the operator has configured, through the address book and as bootnodes.
@@ -294,8 +275,6 @@ impl KnownPeers {
     }
 }
 
-/// Builds the information about the network that the node's tasks share: the genesis, the known
-/// committees, and the peer ids and addresses of replicas.
 fn network_view(
     genesis: Genesis,
     genesis_hash: Digest,
@@ -422,7 +401,6 @@ fn start_discovery(
     let announce = announcer(node, peer, reachable, secrets, view.clone(), names.clone());
     announce();
 
-    // The partners are the replicas that this node stays connected to.
     let partners = BTreeSet::from_iter(if node.is_follower() {
         follower_partners(node, &view.network, peer)
     } else {
@@ -456,7 +434,6 @@ fn start_discovery(
         bootnodes: bootnodes.iter().map(|entry| entry.peer).collect(),
         partners,
         announce,
-        // A subscription to the replica's connection events.
         contacts: member.replica().contacts(),
         // Called if a peer proves that it holds this replica's consensus key. `step_back` stops
         // this replica's voting until it restarts.

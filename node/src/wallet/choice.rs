@@ -1,8 +1,8 @@
 //! Selects the wallet and the network for the commands `wallet`, `object`, `light` and `receipt`.
 //!
-//! A wallet is a directory. Besides keys, it holds the user's names for networks, each with a
-//! genesis hash and the URLs of some endpoints (nodes that serve RPC). The built-in name `local`
-//! means the development network on this machine. Two flags select the network:
+//! A wallet holds the user's names for networks, each with a genesis hash and the URLs of some
+//! endpoints. The built-in name `local` means the development network on this machine. Two flags
+//! select the network:
 //!
 //! | given | network | endpoint |
 //! | --- | --- | --- |
@@ -35,7 +35,6 @@ pub struct Choice {
 }
 
 impl Choice {
-    /// Returns the wallet's directory.
     pub(crate) fn dir(&self) -> Result<PathBuf, Failure> {
         wallet_dir(self.wallet_dir.clone())
     }
@@ -67,9 +66,8 @@ impl Choice {
         })
     }
 
-    /// Loads a genesis that the wallet has stored (*pinned*) earlier, for a command that works
-    /// offline. Loads the genesis with `hash` if a hash is given, and otherwise that of the chosen
-    /// network.
+    /// Loads a genesis that the wallet has stored earlier, for a command that works offline. Loads
+    /// the genesis with `hash` if a hash is given, and otherwise that of the chosen network.
     ///
     /// If the wallet lacks the genesis, the error message ends with `advice`, which tells the user
     /// which flag to pass instead.
@@ -99,8 +97,6 @@ impl Choice {
     }
 }
 
-/// Returns `given` if it is set, and otherwise the default wallet directory, which is inside the
-/// user's data directory.
 pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
     given.or_else(smt_wallet::default_dir).ok_or_else(|| {
         Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir")

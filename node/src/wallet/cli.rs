@@ -1,8 +1,7 @@
-//! Declares the subcommands and flags of `smt-node wallet` and `smt-node receipt`. The module
-//! `commands` implements them.
+//! Declares the subcommands and flags of `smt-node wallet` and `smt-node receipt`.
 //!
 //! clap turns the doc comments of subcommands and flags into the help text, so those comments
-//! address the user. In the help, a *network of value* is a network whose money is real.
+//! address the user.
 
 pub mod private;
 
@@ -279,7 +278,6 @@ impl Sum {
     }
 }
 
-/// Parses an `--amount` that is either a number of base units or the word `all`.
 fn parse_sum(text: &str) -> Result<Sum, String> {
     if text == "all" { Ok(Sum::All) } else { parse_amount(text).map(Sum::Of) }
 }
@@ -523,7 +521,6 @@ pub enum Wait {
 }
 
 impl From<Wait> for Stage {
-    /// Converts the value of `--wait` to the stage that the client library should wait for.
     fn from(wait: Wait) -> Stage {
         match wait {
             Wait::Final => Stage::Final,
@@ -542,7 +539,6 @@ pub(crate) fn parse_amount(text: &str) -> Result<Amount, String> {
     })
 }
 
-/// Parses a command-line argument as a hash or an id in hex.
 pub(crate) fn parse_digest(text: &str) -> Result<Digest, String> {
     Digest::from_hex(text.trim()).ok_or_else(|| "expected 64 hex digits".into())
 }

@@ -1,12 +1,4 @@
 //! Runs the subcommands of `smt-node wallet` and `smt-node receipt`.
-//!
-//! `run` dispatches each subcommand to a function in one of the submodules. That function returns
-//! the command's output, as a `Report` (text and JSON) or a `Failure` (message and exit code). The
-//! rest of this file has the helpers that the subcommands share, which unlock keys, parse addresses
-//! and format memos.
-//!
-//! An address begins with a prefix (`Hrp`, the human-readable part of Bech32) that shows whether it
-//! is for a development network, a test network or a network with real money.
 
 mod cold;
 mod faucet;
@@ -66,23 +58,18 @@ pub struct ObjectSteps {
     pub buy_gas: fn(&Choice, &Node, &NetworkPool, &Unshield) -> Result<SecretKey, Failure>,
 }
 
-/// What a listing of an empty wallet says.
 const NO_KEYS: &str =
     "no keys; create one with `smt-node wallet new`, or name dev0 to dev9 on a development network";
 
 /// What every subcommand of `wallet` needs besides its own flags.
 struct Context {
-    /// The flags that select the wallet and the network.
     choice: Choice,
-    /// The wallet's directory.
     dir: PathBuf,
-    /// The network's RPC endpoints.
     remote: Remote,
     objects: ObjectSteps,
 }
 
 impl Context {
-    /// Returns the keys that the user can name in `network`.
     fn keyring(&self, network: &Network) -> Keyring {
         Keyring::new(&self.dir, network.genesis())
     }
@@ -150,7 +137,6 @@ pub fn run(command: WalletCommand, objects: ObjectSteps) -> Result<Report, Failu
         Action::NewId => Ok(ids::new_id()),
         Action::Cancel(flags) => ids::end(&context, &flags, Intent::Cancel),
         Action::Revoke(flags) => ids::end(&context, &flags, Intent::Revoke),
-        // Shielding moves money into the pool for private payments, and unshielding pays it out.
         Action::Shield(flags) => {
             guard(&flags.once, flags.amount, private::shield(&context, &flags))
         }
@@ -165,7 +151,6 @@ pub fn run(command: WalletCommand, objects: ObjectSteps) -> Result<Report, Failu
         Action::Sign(flags) => cold::sign(&context, &flags),
         Action::Submit(flags) => cold::submit(&context, &flags),
         Action::Genesis(flags) => proofs::genesis(&context, &flags),
-        // Set aside the wallet's data about a network that was restarted from scratch.
         Action::Forget(flags) => proofs::forget(&context, &flags),
     }
 }
@@ -207,7 +192,6 @@ fn offline_keyring(context: &Context, prefix: &Prefix) -> Result<Keyring, Failur
     Ok(Keyring { wallet_dir: context.dir.clone(), hrp, level })
 }
 
-/// Returns the address prefix of [`offline_keyring`].
 fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
     Ok(offline_keyring(context, prefix)?.hrp)
 }
@@ -225,14 +209,10 @@ fn network_of(context: &Context, flags: &Send) -> Result<Network, Failure> {
     Ok(network)
 }
 
-/// Loads the secret seed of the signing key that the flags in `payer` select.
 fn payer_seed(keyring: &Keyring, payer: &Payer) -> Result<Seed, Failure> {
     signing_seed(keyring, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
 }
 
-/// Loads the secret seed of a signing key. Reads the unencrypted `key_file` if one is given.
-/// Otherwise obtains the passphrase and decrypts the key named `from`, or by default the wallet's
-/// only key.
 fn signing_seed(
     keyring: &Keyring,
     from: Option<&KeyName>,
@@ -271,8 +251,6 @@ pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, Failure>
     }
 }
 
-/// Resolves `text`, a key's name or an address, to an account. Without `text`, returns the account
-/// of the wallet's only key.
 fn account_or_only_key(keyring: &Keyring, text: Option<&str>) -> Result<Address, Failure> {
     text.map_or_else(
         || Ok(only_key(&keyring.wallet_dir)?.address),
@@ -312,7 +290,6 @@ fn bad_address(message: impl Into<String>) -> Failure {
     Failure::text(Exit::Failed, ErrorKind::BadAddress.word(), message).with("final", true)
 }
 
-/// Parses a public address, and checks that it has the prefix `wanted`.
 fn parse_address(wanted: Hrp, text: &str) -> Result<Address, Failure> {
     if PrivateAddress::has_prefix(text) {
         return Err(bad_address(

@@ -1,5 +1,5 @@
 //! Declares the subcommands of `smt-node zk`, which manage proving and verifying keys, and
-//! dispatches to them. Each subcommand's flags and help text are on its own struct.
+//! dispatches to them.
 
 use super::exchange::{Export, Import, WriteCircuit};
 use super::setup::Setup;

@@ -1,9 +1,5 @@
 //! The commands that exchange files with snarkjs, the external tool that runs the trusted setup
 //! ceremony for a circuit's Groth16 key.
-//!
-//! - `smt-node zk circuit` writes the circuit's constraints, from which a ceremony starts.
-//! - `zk import` converts the ceremony's result into key files for provers and for a genesis.
-//! - `zk export` writes the *development key*, whose secrets are public, in snarkjs's format.
 
 use super::files::{self, create, ensure_absent, prepare_folder, progress};
 use crate::installation::{find_circuit, key_folder};
@@ -62,19 +58,14 @@ pub(super) struct Export {
     circuit: Circuit,
 }
 
-/// Converts the reason why a key is refused into a command's failure.
 pub(super) fn refused(error: impl std::error::Error) -> Failure {
     Failure::new(Exit::Failed, "setup_refused", &error)
 }
 
-/// Converts an error in reading or writing the files of a circuit or its keys into a command's
-/// failure.
 pub(super) fn no_circuit(error: ArtefactError) -> Failure {
     Failure::new(Exit::Failed, "circuits", &error)
 }
 
-/// Finds the directory that holds the compiled circuit `name`. `given` is the directory from
-/// `--circuits`.
 pub(super) fn compiled(given: Option<&Path>, name: &str) -> Result<PathBuf, Failure> {
     if !artefacts::is_known(name) {
         return Err(Failure::text(
@@ -86,15 +77,12 @@ pub(super) fn compiled(given: Option<&Path>, name: &str) -> Result<PathBuf, Fail
     find_circuit(given, name).map_err(|error| Failure::new(Exit::Failed, "circuits", &error))
 }
 
-/// Returns the name of the setting for this circuit's verifying key in a network's *description*,
-/// the file from which its genesis is built.
+/// Returns the name of the setting for this circuit's verifying key in a network's description.
 pub(super) fn description_field(circuit: &str) -> &'static str {
     if circuit == smt_verify::JOIN.name { "join_verifying_key" } else { "verifying_key" }
 }
 
 impl WriteCircuit {
-    /// Runs `zk circuit`: verifies the hash of the circuit's constraints, and writes them
-    /// uncompressed to the output file.
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let Circuit { circuits, name } = &self.circuit;
         create(&self.file, |out| {
@@ -109,7 +97,7 @@ impl WriteCircuit {
 
 impl Import {
     /// Runs `zk import`: checks that the ceremony's key names this circuit and that its secrets are
-    /// not public. Then saves the proving key and the verifying key, and reports the next step.
+    /// not public.
     pub(super) fn run(&self) -> Result<Report, Failure> {
         // Require `--circuits` instead of defaulting to the cache. A cache may be cleared, and the
         // network cannot be proven without this key.
@@ -161,8 +149,6 @@ impl Import {
 }
 
 impl Export {
-    /// Runs `zk export`: loads the circuit's development key, or generates it if it is not cached,
-    /// and writes it as a `.zkey` file.
     pub(super) fn run(&self) -> Result<Report, Failure> {
         // Fail early if the output file exists, because generating the key is slow.
         ensure_absent(&self.file)?;

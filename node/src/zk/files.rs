@@ -1,5 +1,4 @@
-//! File handling and progress reports for the subcommands of `smt-node zk`. Their files, such as
-//! proving keys, are large and take minutes or hours to compute.
+//! File handling and progress reports for the subcommands of `smt-node zk`.
 
 use smt_base::output::{Exit, Failure, say};
 use smt_zk::ceremony::CeremonyError;
@@ -25,8 +24,6 @@ pub(super) fn progress(what: &'static str) -> impl FnMut(f64) {
     }
 }
 
-/// Returns a function for `map_err` that converts an error in a file from a trusted-setup ceremony
-/// into a command failure that names `file`.
 pub(super) fn refused(file: &Path) -> impl Fn(CeremonyError) -> Failure + '_ {
     move |error| match error {
         CeremonyError::Io(error) => Failure::file(file, &error),
@@ -60,8 +57,8 @@ pub(super) fn prepare_folder(folder: &Path) -> Result<(), Failure> {
     trial.map(drop).map_err(|error| Failure::file(folder, &error))
 }
 
-/// Writes a new file under a temporary name, and renames it when it is complete. `write` produces
-/// the content, and its result is returned. Fails if `file` already exists.
+/// Writes a new file under a temporary name, and renames it when it is complete. Fails if `file`
+/// already exists.
 pub(super) fn create<T>(
     file: &Path,
     write: impl FnOnce(&mut BufWriter<File>) -> Result<T, Failure>,

@@ -1,9 +1,8 @@
 //! The command `smt-node zk setup`, which generates the proving and verifying key of a circuit for
 //! a test network.
 //!
-//! The *coordinator*, the person who founds the network, runs this trusted setup alone instead of
-//! holding a multi-party ceremony. The coordinator then names the verifying key in the network's
-//! *description*, the file from which the genesis is built.
+//! The person who founds the network runs this trusted setup alone instead of holding a multi-party
+//! ceremony.
 
 use super::exchange::{compiled, description_field, no_circuit, refused};
 use super::files::{create, ensure_absent, prepare_folder, progress};
@@ -43,8 +42,6 @@ pub(super) struct Setup {
 }
 
 impl Setup {
-    /// Generates the keys, saves both in the `--circuits` directory, and copies the verifying key
-    /// to `--out`. Returns output that tells the user what to do with each file.
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let name = self.circuit()?;
         ensure_absent(&self.out)?;
@@ -84,7 +81,6 @@ impl Setup {
         Ok(Report::new(human, json))
     }
 
-    /// Returns the name of the circuit that the flags ask for.
     fn circuit(&self) -> Result<&'static str, Failure> {
         // Exactly one of --replicas and --join is given.
         let Some(replicas) = self.replicas else { return Ok(JOIN.name) };

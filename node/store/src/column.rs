@@ -1,11 +1,10 @@
 //! Builds the keys and key ranges with which the store reads from RocksDB.
 //!
-//! A *column* holds one kind of record. All columns share one RocksDB key space, in which the first
-//! byte of a key identifies its column. Users of the store pass keys without that byte.
+//! Every [`Column`] shares one RocksDB key space, in which the first byte of a key identifies its
+//! column. Users of the store pass keys without that byte.
 
 pub use smt_consensus::Column;
 
-/// Returns a key as it is stored in RocksDB: the column's byte, followed by `key`.
 pub(super) fn key_of(column: Column, key: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(key.len().saturating_add(1));
     bytes.push(column as u8);
@@ -70,7 +69,6 @@ impl KeyRange {
         self
     }
 
-    /// Returns the lower and upper bound as RocksDB keys, which start with the column's byte.
     pub(super) fn bounds(&self, column: Column) -> (Vec<u8>, Vec<u8>) {
         let upper = match &self.upper {
             Some(upper) => key_of(column, upper),

@@ -1,11 +1,4 @@
-//! The write path of a replica's store. Callers collect writes in a `WriteSet`, and `Writer`
-//! commits the sets to RocksDB, one at a time. After the first failure, all further commits fail.
-//!
-//! RocksDB gives each write a sequence number. Each commit starts with a *mark*, which records the
-//! sequence number up to which the write-ahead log has been synced. If the log is damaged after a
-//! crash, `wal.rs` uses the marks to distinguish an interrupted write from the loss of synced data.
-//!
-//! A *column* holds one kind of record, and is stored as the first byte of each key.
+//! The write path of a replica's store.
 
 use smt_base::latency::Latencies;
 use std::path::Path;
@@ -16,7 +9,7 @@ use std::time::Instant;
 use rocksdb::{DB, WriteBatch, WriteOptions};
 use smt_consensus::Write;
 
-use crate::wal::{BATCH_HEAD, MARK_PREFIX, Mark};
+use crate::wal::{BATCH_PREFIX, SYNC_POINT_TAG, SyncPoint};
 use crate::{Column, StoreError};
 
 /// The maximum size of a write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. Even
@@ -44,18 +37,16 @@ pub enum Durability {
 pub struct WriteSet {
     /// The writes, encoded as in a RocksDB write batch (`db/write_batch.cc`). A put is the byte 1,
     /// the key and the value. A deletion is the byte 0 and the key. Keys and values are prefixed
-    /// with their length as a varint. The first `BATCH_HEAD` bytes are left free for the header and
-    /// the mark, so that the writes need not be moved.
+    /// with their length as a varint. The first `BATCH_PREFIX` bytes are left free for the header
+    /// and the sync point, so that the writes need not be moved.
     records: Vec<u8>,
-    /// The number of puts and deletions.
     count: usize,
-    /// The total length of the keys, including their column bytes, and of the values.
     bytes: usize,
 }
 
 impl Default for WriteSet {
     fn default() -> WriteSet {
-        WriteSet { records: vec![0; BATCH_HEAD], count: 0, bytes: 0 }
+        WriteSet { records: vec![0; BATCH_PREFIX], count: 0, bytes: 0 }
     }
 }
 
@@ -105,7 +96,7 @@ impl WriteSet {
     pub fn append(&mut self, later: WriteSet) {
         self.bytes = self.bytes.saturating_add(later.bytes);
         self.count = self.count.saturating_add(later.count);
-        self.records.extend_from_slice(later.records.get(BATCH_HEAD..).unwrap_or_default());
+        self.records.extend_from_slice(later.records.get(BATCH_PREFIX..).unwrap_or_default());
     }
 
     /// Returns the number of puts and deletions.
@@ -126,7 +117,6 @@ impl WriteSet {
         self.bytes
     }
 
-    /// Appends a put, or a deletion if `value` is `None`, in RocksDB's write batch encoding.
     pub(super) fn push(&mut self, column: Column, key: &[u8], value: Option<&[u8]>) {
         self.count = self.count.saturating_add(1);
         self.records.push(u8::from(value.is_some()));
@@ -139,7 +129,6 @@ impl WriteSet {
         }
     }
 
-    /// Appends the length of a key or value as a varint, and adds the length to the set's size.
     fn push_length(&mut self, mut length: usize) {
         self.bytes = self.bytes.saturating_add(length);
         while length >= 0x80 {
@@ -149,15 +138,15 @@ impl WriteSet {
         self.records.push(length.to_le_bytes()[0]);
     }
 
-    /// Converts the set to a RocksDB write batch. The mark comes first, where the check of the
-    /// write-ahead log expects it.
-    fn batch(mut self, mark: &Mark) -> WriteBatch {
+    /// Converts the set to a RocksDB write batch. The sync point comes first, where the check of
+    /// the write-ahead log expects it.
+    fn batch(mut self, sync_point: &SyncPoint) -> WriteBatch {
         // The count fits into 32 bits, because each record has at least one byte of key and
         // `MAX_WRITE_SET_BYTES` bounds the bytes. The eight zero bytes are the sequence number,
         // which RocksDB fills in.
         let count = u32::try_from(self.count).unwrap_or(u32::MAX).to_le_bytes();
-        let head = [&[0; 8][..], &count, &MARK_PREFIX, &mark.encode()].concat();
-        self.records.splice(..BATCH_HEAD, head);
+        let prefix = [&[0; 8][..], &count, &SYNC_POINT_TAG, &sync_point.encode()].concat();
+        self.records.splice(..BATCH_PREFIX, prefix);
         WriteBatch::from_data(&self.records)
     }
 }
@@ -175,11 +164,9 @@ pub struct StoreCounters {
     pub syncs: Latencies,
 }
 
-/// The write side of a store.
 #[derive(Debug)]
 pub(super) struct Writer {
     state: Mutex<WriterState>,
-    /// Whether `state.failure` is set. This copy can be read without waiting for a commit.
     failed: AtomicBool,
     synced_commits: AtomicU64,
     buffered_commits: AtomicU64,
@@ -187,23 +174,18 @@ pub(super) struct Writer {
     syncs: Mutex<Latencies>,
 }
 
-/// The state that stays locked for the duration of a commit.
 #[derive(Debug)]
 struct WriterState {
-    /// The mark for the next commit.
-    mark: Mark,
-    /// The error message of the first failed commit, if any.
+    sync_point: SyncPoint,
     failure: Option<String>,
 }
 
 impl Writer {
-    /// Creates the writer of a store. `store_mark` is the store's random secret, which every mark
-    /// includes so that marks cannot be forged. `floor` is the sequence number up to which
-    /// everything was durable when the store was opened.
-    pub(super) fn new(store_mark: [u8; 16], floor: u64) -> Self {
+    /// `floor` is as in [`SyncPoint`], and `secret` is the store's.
+    pub(super) fn new(secret: [u8; 16], floor: u64) -> Self {
         Self {
             state: Mutex::new(WriterState {
-                mark: Mark { store: store_mark, floor, synced: floor },
+                sync_point: SyncPoint { store: secret, floor, synced: floor },
                 failure: None,
             }),
             failed: AtomicBool::new(false),
@@ -214,8 +196,7 @@ impl Writer {
         }
     }
 
-    /// Writes `set` atomically, and syncs the log if `durability` requires it. An empty set with
-    /// `Synced` only syncs the earlier commits. `dir` is used only in errors. Returns `false` and
+    /// Writes `set` atomically, and syncs the log if `durability` requires it. Returns `false` and
     /// does nothing if `condition` is false once the earlier commits have ended.
     ///
     /// A failure is permanent, because the kernel may drop the data of a failed sync and still let
@@ -231,9 +212,9 @@ impl Writer {
         if set.bytes > MAX_WRITE_SET_BYTES {
             return Err(StoreError::TooLarge { got: set.bytes, max: MAX_WRITE_SET_BYTES });
         }
-        // Commit one set at a time, although RocksDB could group concurrent commits. The marks must
-        // be in the order of the log, and no commit may succeed after a failed one. Callers combine
-        // writes that should share a sync.
+        // Commit one set at a time, although RocksDB could group concurrent commits. The sync
+        // points must be in the order of the log, and no commit may succeed after a failed one.
+        // Callers combine writes that should share a sync.
         //
         // A poisoned lock can be ignored, because the state changes only after RocksDB has
         // returned.
@@ -252,7 +233,7 @@ impl Writer {
         let (written, result) = if set.is_empty() {
             (0, db.flush_wal(true))
         } else {
-            let batch = set.batch(&state.mark);
+            let batch = set.batch(&state.sync_point);
             let mut options = WriteOptions::default();
             options.set_sync(synced);
             (batch.size_in_bytes(), db.write_opt(batch, &options))
@@ -268,7 +249,7 @@ impl Writer {
         }
         self.bytes_written.fetch_add(u64::try_from(written).unwrap_or(u64::MAX), Ordering::Relaxed);
         if synced {
-            state.mark.synced = db.latest_sequence_number();
+            state.sync_point.synced = db.latest_sequence_number();
             self.synced_commits.fetch_add(1, Ordering::Relaxed);
             smt_base::lock(&self.syncs).record(began.elapsed());
         } else {
@@ -281,7 +262,6 @@ impl Writer {
         self.failed.load(Ordering::Acquire)
     }
 
-    /// Returns statistics on the commits since the store was opened.
     pub(super) fn counters(&self) -> StoreCounters {
         StoreCounters {
             synced_commits: self.synced_commits.load(Ordering::Relaxed),

@@ -2,10 +2,6 @@
 //!
 //! One process can run many replicas, each with its own database. To bound the memory of the whole
 //! process, all of them are opened with one `StoreContext`, which holds a shared cache.
-//!
-//! The comments use RocksDB's terms. Writes collect in a *write buffer* (memtable), which is
-//! *flushed* to a *table* (SST file) in level 0. *Compaction* merges tables into levels 1, 2 and so
-//! on. The *manifest* lists the database's files.
 
 use std::sync::Once;
 use std::thread::JoinHandle;
@@ -17,8 +13,7 @@ use rocksdb::{
 
 const MIB: usize = 1024 * 1024;
 
-/// The maximum size of one store's write buffer, in bytes. A buffer's size is a quarter of the
-/// process's budget for write buffers, capped at this value.
+/// The maximum size of one store's write buffer, in bytes.
 const WRITE_BUFFER_BYTES_MAX: usize = 32 * MIB;
 
 /// The smallest part into which the cache is divided, in bytes. RocksDB limits each part by itself,
@@ -53,7 +48,6 @@ const READ_AHEAD_BYTES: usize = 256 * 1024;
 /// as large.
 const LEVEL_BUFFERS: u64 = 8;
 
-/// Ensures that RocksDB's background threads are started only once per process.
 static BACKGROUND: Once = Once::new();
 
 /// Starts RocksDB's threads for flushes and compactions with a lower priority, so that payments go
@@ -73,7 +67,7 @@ fn start_background_threads() {
 }
 
 /// The block cache and the write-buffer budget of all stores of a process. Write buffers count as
-/// part of the cache, so `cache_bytes` limits both. RocksDB also shares its background threads.
+/// part of the cache, so `cache_bytes` limits both.
 #[derive(Clone)]
 pub struct StoreContext {
     cache: Cache,
@@ -82,9 +76,9 @@ pub struct StoreContext {
 }
 
 impl StoreContext {
-    /// Creates the shared resources. `cache_bytes` limits the read cache and the write buffers
-    /// together. `write_buffer_bytes` is the part of it that the unflushed writes of all stores may
-    /// use. When that part is used up, a store flushes before it writes more.
+    /// Creates the shared resources. `write_buffer_bytes` is the part of it that the unflushed
+    /// writes of all stores may use. When that part is used up, a store flushes before it writes
+    /// more.
     #[must_use]
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
         BACKGROUND.call_once(start_background_threads);
@@ -108,8 +102,7 @@ impl StoreContext {
         self.write_buffers.get_usage()
     }
 
-    /// Returns the RocksDB options for one store, with the shared cache and write-buffer budget. If
-    /// `create` is set, the database must not exist yet. Otherwise it must exist.
+    /// If `create` is set, the database must not exist yet. Otherwise it must exist.
     pub(super) fn options(&self, create: bool) -> Options {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);
@@ -135,9 +128,9 @@ impl StoreContext {
         options.create_if_missing(create);
         options.set_error_if_exists(create);
 
-        // These options detect data loss. Point-in-time recovery replays the write-ahead log up to
-        // the first damage, and `wal.rs` checks beforehand that this drops no synced data. The
-        // manifest lists the closed log files, so a missing or truncated one is noticed.
+        // Point-in-time recovery replays the write-ahead log up to the first damage, and `wal.rs`
+        // checks beforehand that this drops no synced data. The manifest lists the closed log
+        // files, so a missing or truncated one is noticed.
         options.set_paranoid_checks(true);
         options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
         options.set_track_and_verify_wals_in_manifest(true);

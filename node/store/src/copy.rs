@@ -2,12 +2,6 @@
 //!
 //! To change a whole store, a caller makes a copy in `store.copy/` with `Store::copy`, and changes
 //! the copy. It then either swaps the copy in with `replace_by_copy`, or calls `discard_copy`.
-//!
-//! `Store::create` builds a new store with initial data in `store.part/`, and moves it into place
-//! once it is complete.
-//!
-//! A store's `identity` is a byte string that names its replica and network. It is recorded at
-//! creation, and must match whenever the store is opened.
 
 use crate::{Store, StoreContext, StoreError, files};
 use rocksdb::DB;
@@ -17,18 +11,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-/// Deletes an unused copy, or the store that a copy has replaced.
 pub(super) fn clear(dir: &Path) -> Result<(), StoreError> {
     remove(&Store::copy_dir(dir))
 }
 
-/// Exchanges two directories atomically.
 fn exchange(one: &Path, other: &Path) -> Result<(), StoreError> {
     renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE)
         .map_err(|errno| StoreError::io("exchange with its copy", other, errno.into()))
 }
 
-/// Deletes a directory if it exists.
 fn remove(dir: &Path) -> Result<(), StoreError> {
     match fs::remove_dir_all(dir) {
         Err(source) if source.kind() != io::ErrorKind::NotFound => {
@@ -63,8 +54,8 @@ impl Store {
     }
 
     /// Creates and opens a copy of this store. The copy shares RocksDB's immutable table files
-    /// through hard links, so copying is fast. `identity` is as in [`Store::open`]. The next
-    /// [`Store::open`] of this store deletes the copy.
+    /// through hard links, so copying is fast. The next [`Store::open`] of this store deletes the
+    /// copy.
     ///
     /// # Errors
     /// As [`Store::open`], and [`StoreError::Io`] on a file system that cannot exchange
@@ -80,8 +71,6 @@ impl Store {
         }
         let [one, other] = &trial;
         exchange(one, other)?;
-        // `files::create` sets up a store's directory, and the closure supplies its database.
-        // `options(false)` opens an existing database instead of creating one.
         files::create(&dir, identity, |db_dir| {
             Checkpoint::new(&self.db)
                 .and_then(|checkpoint| checkpoint.create_checkpoint(db_dir))

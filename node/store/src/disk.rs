@@ -1,9 +1,4 @@
-//! Implements `Reader`, the trait through which the protocol reads stored records. A record is
-//! addressed by its *column*, which is the kind of record, and its key.
-//!
-//! The core thread runs many protocol steps before it commits their writes, and each step must see
-//! the writes of the earlier steps. So the core thread reads through `Disk`, which overlays the
-//! store with the uncommitted writes. Other threads read through `Committed`.
+//! Implements `Reader`, the trait through which the protocol reads stored records.
 
 use crate::{Durability, KeyRange, Order, Store, StoreError, WriteSet};
 use smt_consensus::{Column, Reader, Write};
@@ -11,7 +6,6 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The uncommitted writes to one column, by key. A value of `None` is a deletion.
 type ColumnWrites = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 /// A [`Reader`] that also sees uncommitted writes.
@@ -22,9 +16,7 @@ type ColumnWrites = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 #[derive(Debug)]
 pub struct Disk {
     store: Arc<Store>,
-    /// Uncommitted writes.
     pending: BTreeMap<Column, ColumnWrites>,
-    /// The first read error that `failure` has not returned yet.
     failed: RefCell<Option<StoreError>>,
 }
 
@@ -91,14 +83,12 @@ impl Disk {
         WriteSet::of(writes)
     }
 
-    /// Keeps a read error for `failure`, unless an earlier error is already waiting.
     fn remember(&self, error: StoreError) {
         self.failed.borrow_mut().get_or_insert(error);
     }
 }
 
 impl Reader for Disk {
-    /// Returns the value at `key`. An uncommitted write or deletion overrides the stored value.
     fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>> {
         if let Some(value) = self.pending.get(&column).and_then(|by_key| by_key.get(key)) {
             return value.clone();
@@ -109,8 +99,6 @@ impl Reader for Disk {
         })
     }
 
-    /// Returns the first `limit` key-value pairs whose keys start with `prefix` and are at least
-    /// `from`, in ascending order. Uncommitted writes and deletions override the stored records.
     fn range(
         &self,
         column: Column,
@@ -159,8 +147,6 @@ impl Reader for Committed<'_> {
         self.0.get(column, key).ok().flatten()
     }
 
-    /// Returns the first `limit` committed key-value pairs whose keys start with `prefix` and are
-    /// at least `from`, in ascending order. Returns nothing if the read fails.
     fn range(
         &self,
         column: Column,

@@ -1,8 +1,5 @@
 //! The error type of a replica's store, and the conversions from RocksDB's errors, which separate
 //! damaged data from other failures.
-//!
-//! A store's *identity* is a byte string that names its replica and network. It is recorded at
-//! creation, and must match whenever the store is opened.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -113,7 +110,6 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// Wraps an error of RocksDB. If RocksDB reports corruption, the result is `Corrupt`.
     pub(super) fn database(
         dir: &Path,
         operation: impl Into<String>,
@@ -156,7 +152,6 @@ impl StoreError {
     }
 }
 
-/// Names the process that holds a store's lock, for the message of `StoreError::Locked`.
 fn holder(pid: Option<u32>) -> String {
     match pid {
         Some(pid) => format!("process {pid}"),

@@ -1,12 +1,12 @@
-//! Manages the files of a replica's store other than RocksDB's own, and creates new stores. `Store`
-//! calls these functions before it opens the database.
+//! Manages the files of a replica's store other than RocksDB's own, and creates new stores.
 //!
 //! A replica's directory, `dir`, contains the file `lock`, the database in `store/db/`, and the
 //! text file `store/VERSION`. That file has three values:
 //!
 //! - the format number;
-//! - the *identity*, a byte string that names the replica and network that own the store;
-//! - the *mark*, a random secret that tags this store's commits in RocksDB's write-ahead log.
+//! - the identity, a byte string that names the replica and network that own the store;
+//! - in the line `mark`, a random secret that tags this store's commits in RocksDB's write-ahead
+//!   log.
 
 use std::fmt::Write as _;
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -22,9 +22,7 @@ use smt_base::version::Unsupported;
 pub const FORMAT_VERSION: u32 = 1;
 
 const IDENTITY_BYTES_MAX: usize = 256;
-/// The maximum number of bytes that are read from `VERSION`.
 const HEADER_BYTES_MAX: u64 = 4096;
-/// The first line of `VERSION`.
 const TITLE: &str = "smt-node store";
 
 /// The name of the lock file inside a locked directory.
@@ -82,7 +80,6 @@ impl LockFile {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
                 let mut text = String::new();
-                // Without a readable process id, the message names no process.
                 let pid = (&file)
                     .take(32)
                     .read_to_string(&mut text)
@@ -100,10 +97,7 @@ impl LockFile {
     }
 }
 
-/// Sets the permissions of `path` to `mode`, if the path exists and other users can access it. A
-/// failure is only logged.
 fn close_to_others(path: &Path, mode: u32) {
-    // `foreign_mode` returns the permission bits that give other users access.
     if durable::foreign_mode(path).is_ok_and(|foreign| foreign != 0)
         && let Err(error) = fs::set_permissions(path, fs::Permissions::from_mode(mode))
     {
@@ -115,27 +109,22 @@ fn close_to_others(path: &Path, mode: u32) {
     }
 }
 
-/// The part of the `VERSION` file that is still needed after its format number and identity have
-/// been checked.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Header {
     /// The secret that tags this store's commits in the write-ahead log. After damage, the log is
     /// searched for this tag. It is random, so that a client cannot plant a fake commit inside a
     /// payment's bytes.
-    pub(super) mark: [u8; 16],
+    pub(super) secret: [u8; 16],
 }
 
 pub(super) fn store_dir(dir: &Path) -> PathBuf {
     dir.join("store")
 }
 
-/// Returns the directory of RocksDB's files.
 pub(super) fn db_dir(dir: &Path) -> PathBuf {
     store_dir(dir).join("db")
 }
 
-/// Reads `VERSION`, and checks that the store has the given `identity`. Returns `None` if there is
-/// no store.
 pub(super) fn read_header(dir: &Path, identity: &[u8]) -> Result<Option<Header>, StoreError> {
     if identity.len() > IDENTITY_BYTES_MAX {
         return Err(StoreError::IdentityTooLong { got: identity.len(), max: IDENTITY_BYTES_MAX });
@@ -148,8 +137,8 @@ pub(super) fn read_header(dir: &Path, identity: &[u8]) -> Result<Option<Header>,
     Ok(Some(header))
 }
 
-/// Parses `VERSION`, and checks its format number. Returns the store's identity in hex and the
-/// `Header` with its mark, or `None` if there is no store.
+/// Returns the store's identity in hex and the `Header` with its secret, or `None` if there is no
+/// store.
 pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, StoreError> {
     let store = store_dir(dir);
     match fs::symlink_metadata(&store) {
@@ -197,30 +186,28 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
         .and_then(|line| line.strip_prefix("identity "))
         .filter(|kept| kept.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')))
         .ok_or_else(|| corrupt("no identity"))?;
-    let mark = lines.next().and_then(|line| parse_mark(line.strip_prefix("mark ")?));
-    let (Some(mark), Some("end"), None) = (mark, lines.next(), lines.next()) else {
+    let secret = lines.next().and_then(|line| parse_secret(line.strip_prefix("mark ")?));
+    let (Some(secret), Some("end"), None) = (secret, lines.next(), lines.next()) else {
         return Err(corrupt("cut short or altered"));
     };
-    Ok(Some((kept.to_owned(), Header { mark })))
+    Ok(Some((kept.to_owned(), Header { secret })))
 }
 
-/// Returns the content of a `VERSION` file. The last line, `end`, makes truncation detectable.
-fn version_text(identity: &[u8], mark: &[u8; 16]) -> String {
+/// The last line, `end`, makes truncation detectable.
+fn version_text(identity: &[u8], secret: &[u8; 16]) -> String {
     format!(
         "{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n",
         to_hex(identity),
-        to_hex(mark)
+        to_hex(secret)
     )
 }
 
-/// Atomically changes the identity in `VERSION` from `from` to `to`. Does nothing if there is no
-/// store, or if its identity is not `from`.
 pub(super) fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreError> {
     let Some((_, header)) = read_version(dir)?.filter(|(found, _)| *found == to_hex(from)) else {
         return Ok(());
     };
     let path = store_dir(dir).join("VERSION");
-    let written = durable::replace(&path, version_text(to, &header.mark).as_bytes());
+    let written = durable::replace(&path, version_text(to, &header.secret).as_bytes());
     written.map_err(|source| StoreError::io("write", &path, source))
 }
 
@@ -240,12 +227,12 @@ pub(super) fn create(
     }
     durable::make_dir(&fresh).map_err(|source| StoreError::io("create", &fresh, source))?;
     database(&fresh.join("db"))?;
-    let mut mark = [0; 16];
-    getrandom::fill(&mut mark).map_err(|source| {
-        StoreError::io("draw a random mark for", &fresh, io::Error::other(source.to_string()))
+    let mut secret = [0; 16];
+    getrandom::fill(&mut secret).map_err(|source| {
+        StoreError::io("draw a random secret for", &fresh, io::Error::other(source.to_string()))
     })?;
     let version = fresh.join("VERSION");
-    let text = version_text(identity, &mark);
+    let text = version_text(identity, &secret);
     File::create(&version)
         .and_then(|mut file| {
             file.write_all(text.as_bytes())?;
@@ -260,7 +247,7 @@ pub(super) fn create(
     if let Some(parent) = dir.canonicalize().ok().as_deref().and_then(Path::parent) {
         sync_dir(parent)?;
     }
-    Ok(Header { mark })
+    Ok(Header { secret })
 }
 
 /// Checks that RocksDB's file `CURRENT` exists. If it were missing, RocksDB would either create an
@@ -278,14 +265,12 @@ pub(super) fn require_database(dir: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// Syncs a directory, so that the files created or renamed in it survive a crash.
 pub(super) fn sync_dir(path: &Path) -> Result<(), StoreError> {
     File::open(path)
         .and_then(|dir| dir.sync_all())
         .map_err(|source| StoreError::io("sync", path, source))
 }
 
-/// Encodes bytes as lower-case hex, as they appear in `VERSION`.
 fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut text, byte| {
         write!(text, "{byte:02x}").expect("writing to a string cannot fail");
@@ -293,8 +278,7 @@ fn to_hex(bytes: &[u8]) -> String {
     })
 }
 
-/// Parses the mark in `VERSION`, which must be exactly 32 hex digits.
-fn parse_mark(text: &str) -> Option<[u8; 16]> {
+fn parse_secret(text: &str) -> Option<[u8; 16]> {
     if text.len() != 32 || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;
     }

@@ -1,7 +1,6 @@
 //! Splits RocksDB's write-ahead log and manifest files into records (see its `db/log_format.h`).
-//! `wal.rs` uses this to check the files for damage before RocksDB opens them.
 //!
-//! A file consists of blocks of 32 KiB. Each record is stored as one or more *fragments*, and a
+//! A file consists of blocks of 32 KiB. Each record is stored as one or more fragments, and a
 //! fragment never crosses a block boundary. If fewer than seven bytes remain at the end of a block,
 //! they are padding.
 //!
@@ -9,24 +8,18 @@
 //! Numbers are little endian. Type 1 is a whole record, and types 2, 3 and 4 are a record's first,
 //! middle and last fragment.
 
-/// The size of a block, in bytes.
 pub(super) const BLOCK: usize = 32 * 1024;
 /// The size of a fragment's checksum, length and type, in bytes.
 pub(super) const FRAGMENT_HEADER: usize = 7;
 
-/// One item found while reading a file: an intact record, or damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Frame<'a> {
-    /// An intact record.
     Record {
-        /// The record's offset in the file, in bytes.
         offset: usize,
         /// The record's first bytes, as many as the caller asked for.
-        head: &'a [u8],
+        prefix: &'a [u8],
     },
-    /// Damaged or incomplete data.
     Damage {
-        /// The offset of the damage in the file, in bytes.
         offset: usize,
         /// The rest of the block, if a corrupt fragment has made it impossible to locate the
         /// fragments that follow. Otherwise empty.
@@ -34,19 +27,15 @@ pub(super) enum Frame<'a> {
     },
 }
 
-/// A record whose last fragment is still to come.
 #[derive(Debug)]
 struct PartialRecord {
-    /// The offset of the record's first fragment in the file, in bytes.
     offset: usize,
-    /// The record's first bytes, up to the number that the caller asked for.
-    head: Vec<u8>,
+    prefix: Vec<u8>,
 }
 
-/// Calls `visitor` for each intact record, with its first `head_bytes` bytes, and for each damaged
-/// stretch. Reading continues after damage.
-pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Frame<'_>)) {
-    // The record that is being assembled. It may span several blocks.
+/// Calls `visitor` for each intact record, with its first `prefix_bytes` bytes, and for each
+/// damaged stretch. Reading continues after damage.
+pub(super) fn walk(bytes: &[u8], prefix_bytes: usize, mut visitor: impl FnMut(Frame<'_>)) {
     let mut open: Option<PartialRecord> = None;
     // True from any damage until the next record begins. Middle and last fragments in between
     // belong to a record that has already been reported as damaged.
@@ -69,11 +58,11 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
             match kind {
                 // A new record begins, so a previous record that is still unfinished is damaged.
                 1 | 2 => {
-                    if let Some(open) = open.take().filter(|open| !open.head.is_empty()) {
+                    if let Some(open) = open.take().filter(|open| !open.prefix.is_empty()) {
                         visitor(Frame::Damage { offset: open.offset, rest: &[] });
                     }
                     resync = false;
-                    open = Some(PartialRecord { offset, head: Vec::new() });
+                    open = Some(PartialRecord { offset, prefix: Vec::new() });
                 }
                 // This is a middle or last fragment whose first fragment is missing.
                 3 | 4 if open.is_none() => {
@@ -88,17 +77,16 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
                 _ => continue,
             }
             if let Some(open) = &mut open {
-                let missing = head_bytes.saturating_sub(open.head.len());
-                open.head.extend(payload.iter().take(missing));
+                let missing = prefix_bytes.saturating_sub(open.prefix.len());
+                open.prefix.extend(payload.iter().take(missing));
             }
             if matches!(kind, 1 | 4)
                 && let Some(open) = open.take()
             {
-                visitor(Frame::Record { offset: open.offset, head: &open.head });
+                visitor(Frame::Record { offset: open.offset, prefix: &open.prefix });
             }
         }
         if at < block.len() && block.len() < BLOCK && open.is_none() {
-            // The file ends with bytes that are too few for a fragment's header.
             visitor(Frame::Damage { offset: block_start.saturating_add(at), rest: &[] });
         }
         block_start = block_start.saturating_add(BLOCK);
@@ -108,12 +96,11 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
     }
 }
 
-/// Returns the type and payload of the fragment at the start of `bytes`, if it is intact.
 pub(super) fn fragment(bytes: &[u8]) -> Option<(u8, &[u8])> {
     let crc = u32::from_le_bytes(*bytes.first_chunk()?);
     let length = u16::from_le_bytes(*bytes.get(4..)?.first_chunk()?);
     let covered = bytes.get(6..)?.get(..usize::from(length).saturating_add(1))?;
-    // RocksDB *masks* a stored checksum by rotating it and adding a constant (util/crc32c.h). Undo
+    // RocksDB masks a stored checksum by rotating it and adding a constant (util/crc32c.h). Undo
     // both.
     let unmasked = crc.wrapping_sub(0xa282_ead8).rotate_left(15);
     if crc32c(covered) != unmasked {
@@ -126,7 +113,6 @@ pub(super) fn fragment(bytes: &[u8]) -> Option<(u8, &[u8])> {
 
 const CRC32C: [u32; 256] = crc32c_table();
 
-/// Computes the lookup table for `crc32c` at compile time, with one entry for each byte value.
 /// `0x82f6_3b78` is the Castagnoli polynomial with its bits reversed.
 #[expect(
     clippy::indexing_slicing,

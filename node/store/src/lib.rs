@@ -1,14 +1,8 @@
 //! A replica's store: all its persistent records in one RocksDB, behind a small interface.
 //!
-//! **Layout.** A store's directory contains the file `lock` and the folder `store/`. That folder
-//! has the database in `db/`, and a file `VERSION` with the format number, the *identity* of the
-//! replica that owns the store, and a secret that tags the store's commits in RocksDB's write-ahead
-//! log.
-//!
 //! Records are grouped by kind into columns. A [`Column`] is simply the first byte of a key, not a
 //! RocksDB column family, because dozens of stores may share a process and each column family would
-//! need its own write buffers and files. All stores of a process share the block cache, the
-//! write-buffer budget and the background threads of one [`StoreContext`].
+//! need its own write buffers and files.
 //!
 //! **Guarantees.**
 //! 1. A [`WriteSet`] is atomic. After a crash it exists completely or not at all, and no later set
@@ -36,17 +30,13 @@
 //! - *Absolute* refuses every damaged tail.
 //!
 //! So [`wal`] checks the log first, and then RocksDB replays it in point-in-time mode. Each commit
-//! begins with a *mark*, which records how far the log had been synced when the commit began. If an
-//! intact mark after the first damage shows that the damaged part had been synced, data is lost,
-//! and the store refuses to open.
+//! begins with a [sync point](wal::SyncPoint), which records how far the log had been synced when
+//! the commit began. If an intact sync point after the first damage shows that the damaged part had
+//! been synced, data is lost, and the store refuses to open.
 //!
 //! The check cannot detect damage to the last synced writes if nothing intact follows them, nor a
 //! log that has been cut short. Both look like an interrupted write. The protocol covers these
 //! cases: a starting replica asks its peers for the newest records that it has signed.
-//!
-//! **Creation** happens in `store.new/`, which is synced and renamed, so a crash leaves no store or
-//! a complete one. An existing store is never created again: a missing file in it is damage, not an
-//! empty ledger.
 #![cfg_attr(
     test,
     allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")
@@ -80,12 +70,12 @@ use smt_consensus::Write;
 use commit::Writer;
 pub use files::{LOCK_FILE, LockFile};
 
-/// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/fuzz`). `mark`
-/// is the secret that tags a store's commits.
+/// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/fuzz`).
+/// `secret` tags a store's commits.
 #[doc(hidden)]
 #[must_use]
-pub fn log_records(bytes: &[u8], mark: &[u8; 16]) -> usize {
-    wal::records(bytes, mark)
+pub fn log_records(bytes: &[u8], secret: &[u8; 16]) -> usize {
+    wal::records(bytes, secret)
 }
 
 /// A key without its column byte, and its value.
@@ -94,8 +84,6 @@ pub type Entry = (Vec<u8>, Vec<u8>);
 /// A replica's store. Reads run in parallel, commits one after another.
 ///
 /// Dropping it closes the database and releases the directory, but does not sync.
-/// [`Durability::Buffered`] commits survive an exit or crash of the process, but not a crash of the
-/// machine.
 #[derive(Debug)]
 pub struct Store {
     writer: Writer,
@@ -132,12 +120,9 @@ impl Store {
         let lock = LockFile::acquire(dir)?;
         let header = match files::read_header(dir, identity)? {
             Some(header) => {
-                // Delete any working copy that an earlier `Store::copy` has left behind.
                 copy::clear(dir)?;
                 header
             }
-            // There is no store yet. `options(true)` creates a database, whereas `options(false)`
-            // below requires an existing one.
             None => files::create(dir, identity, |db_dir| {
                 DB::open(&context.options(true), db_dir)
                     .map(drop)
@@ -146,16 +131,14 @@ impl Store {
         };
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
-        // Fail if synced writes are damaged, and cut off an interrupted write where necessary.
-        // `header.mark` is the secret that tags this store's commits.
-        wal::check(dir, &db_dir, &header.mark)?;
+        wal::check(dir, &db_dir, &header.secret)?;
         let opened = DB::open(&context.options(false), &db_dir);
         let opened = opened.and_then(|db| db.set_options(&context::OPEN_OPTIONS).map(|()| db));
         let db = opened.map_err(|source| StoreError::reading(dir, "open the database", source))?;
         // Opening has replayed the log into synced table files, so everything is durable now.
         let floor = db.latest_sequence_number();
         Ok(Store {
-            writer: Writer::new(header.mark, floor),
+            writer: Writer::new(header.secret, floor),
             db,
             dir: dir.to_path_buf(),
             _lock: lock,
@@ -199,15 +182,12 @@ impl Store {
         let lock = LockFile::for_reading(dir)?;
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
-        // Check the write-ahead log as `open` does, but leave a damaged end in place.
-        let tear = wal::inspect(dir, &db_dir, &header.mark)?;
-        // The first `false` means "do not create", and the second allows a write-ahead log to
-        // exist.
+        let tear = wal::inspect(dir, &db_dir, &header.secret)?;
         let db = DB::open_for_read_only(&context.options(false), &db_dir, false)
             .map_err(|source| StoreError::reading(dir, "open the database", source))?;
         let floor = db.latest_sequence_number();
         let store = Store {
-            writer: Writer::new(header.mark, floor),
+            writer: Writer::new(header.secret, floor),
             db,
             dir: dir.to_path_buf(),
             _lock: lock,
@@ -283,7 +263,6 @@ impl Store {
             Order::Descending => entries.seek_to_last(),
         }
         while let Some((key, value)) = entries.item() {
-            // All keys in the range begin with the column's byte.
             let key = key.get(1..).unwrap_or_default();
             if visitor(key, value).is_break() {
                 return Ok(());
@@ -362,7 +341,6 @@ impl Store {
         self.writer.counters()
     }
 
-    /// Returns an integer property of RocksDB, if it is available.
     fn property(&self, name: &str) -> Option<u64> {
         self.db.property_int_value(name).ok().flatten()
     }
@@ -391,7 +369,6 @@ impl Store {
         self.writer.is_failed()
     }
 
-    /// Wraps RocksDB's error for a failed read, adding the directory, the operation and the column.
     fn read_error(
         &self,
         operation: &'static str,

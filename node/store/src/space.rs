@@ -1,10 +1,10 @@
 //! Frees the disk space of records that a replica has deleted from its store.
 //!
-//! RocksDB frees space when it compacts its *tables* (SST files). That leaves two problems, which
-//! `Reclaimer` solves:
+//! RocksDB frees space when it compacts its tables. That leaves two problems, which `Reclaimer`
+//! solves:
 //!
-//! 1. Long values are stored outside the tables, in *blob files*. A blob file is kept as long as
-//!    any of its values is live, so one long-lived value retains all deleted values in its file.
+//! 1. Long values are stored outside the tables, in blob files. A blob file is kept as long as any
+//!    of its values is live, so one long-lived value retains all deleted values in its file.
 //!    `Reclaimer` therefore turns on blob garbage collection, which moves live values to new files.
 //! 2. Compactions start only after hundreds of megabytes of new writes. That is a lot for a small
 //!    store, and an idle store never gets there. `Reclaimer` therefore starts compactions itself.
@@ -21,7 +21,6 @@ const COMPACTED_MAX: u64 = 1 << 30;
 /// Keeps the size of a store on disk close to the size of its live records.
 #[derive(Debug, Default)]
 pub struct Reclaimer {
-    /// Bytes deleted since the last compaction.
     deleted: u64,
     /// The fraction of blob files that garbage collection covers, in tenths, beginning with the
     /// oldest file. Compactions move the live values out of these files. At 0, blob garbage

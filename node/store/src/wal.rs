@@ -5,19 +5,17 @@
 //! sent, so the store must refuse to open. RocksDB cannot tell the two cases apart (see the
 //! documentation of [`super`]), so this module does.
 //!
-//! RocksDB gives each write a *sequence number*. Recent writes are in the log, older ones are in
-//! *table files*, and the *manifest* lists those files as a series of *edits*.
-//!
-//! **Marks.** A log record is a write batch: the sequence number of its first write (8 bytes), the
-//! number of writes (4 bytes), and the operations. Each of our batches begins with a [`Mark`],
-//! which goes only into the log and not into the database. A mark has the store's random *secret*,
-//! so that a client's data cannot pass for a mark, and two sequence numbers:
+//! **Sync points.** A log record is a write batch: the sequence number of its first write (8
+//! bytes), the number of writes (4 bytes), and the operations. Each of our batches begins with a
+//! [`SyncPoint`], which goes only into the log and not into the database. A sync point has the
+//! store's random secret, so that a client's data cannot pass for a sync point, and two sequence
+//! numbers:
 //!
 //! - `synced`: all writes up to this one were on disk when the commit began.
 //! - `floor`: all writes up to this one were in synced table files when the store was opened.
 //!
 //! **Replay.** The check simulates RocksDB's replay, which reads records up to the first damage.
-//! Let *end* be the last sequence number that it reaches. After damage, the replay resumes only if
+//! Let `end` be the last sequence number that it reaches. After damage, the replay resumes only if
 //! a later file starts at end + 1. Such a file shows that the damage is from an earlier crash, from
 //! which the store has already recovered.
 //!
@@ -27,13 +25,14 @@
 //!
 //! **Lost data.** A write can be recovered if the replay reaches it or the table files have it. The
 //! table files have all writes up to the highest `floor`, and up to the manifest's last sequence
-//! number. Data is lost if an intact mark after the damage has a `synced` beyond the last
+//! number. Data is lost if an intact sync point after the damage has a `synced` beyond the last
 //! recoverable write. For example, the replay stops at write 90, the table files end at 50, and a
-//! later mark has `synced` = 100. Then writes 91 to 100 were synced, but are gone.
+//! later sync point has `synced` = 100. Then writes 91 to 100 were synced, but are gone.
 //!
-//! **The manifest** is checked as well, because RocksDB mistakes a truncated manifest for one whose
-//! last edit was interrupted. If the manifest ends before a `floor`, or there is a gap between its
-//! end and the start of the log, then edits are missing, and with them table files.
+//! **The manifest**, which lists the table files as a series of edits, is checked as well, because
+//! RocksDB mistakes a truncated manifest for one whose last edit was interrupted. If the manifest
+//! ends before a `floor`, or there is a gap between its end and the start of the log, then edits
+//! are missing, and with them table files.
 
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
@@ -41,32 +40,27 @@ use std::path::{Path, PathBuf};
 use crate::StoreError;
 use crate::frames::{FRAGMENT_HEADER, Frame, fragment, walk};
 
-/// The size of a write batch's sequence number and count, in bytes.
 const BATCH_HEADER: usize = 12;
-/// The two bytes before a mark: RocksDB's tag for data that goes only into the log, and the mark's
-/// length.
-pub(super) const MARK_PREFIX: [u8; 2] = [3, 32];
-/// Length of the batch header and the mark.
-pub(super) const BATCH_HEAD: usize = BATCH_HEADER + 2 + 32;
+/// The two bytes before a sync point: RocksDB's tag for data that goes only into the log, and the
+/// sync point's length.
+pub(super) const SYNC_POINT_TAG: [u8; 2] = [3, 32];
+pub(super) const BATCH_PREFIX: usize = BATCH_HEADER + 2 + 32;
 /// The number of bytes to read from a manifest edit to find its last sequence number. It suffices
 /// because the database id and the comparator's name, which come first, are each shorter than 128
 /// bytes.
-const EDIT_HEAD: usize = 512;
+const EDIT_PREFIX: usize = 512;
 
-/// The mark at the start of each commit, which records how much of the log was durable at that
-/// time.
+/// The *sync point* at the start of each commit, which records how much of the log was durable at
+/// that time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Mark {
-    /// The store's secret, so that nobody else can make a valid mark.
+pub(super) struct SyncPoint {
+    /// The store's secret, so that nobody else can make a valid sync point.
     pub(super) store: [u8; 16],
-    /// Sequence number up to which table files were complete when the store was opened.
     pub(super) floor: u64,
-    /// Sequence number up to which everything was synced when this commit began.
     pub(super) synced: u64,
 }
 
-impl Mark {
-    /// Encodes the mark as the secret, `floor` and `synced`, with both numbers in little endian.
+impl SyncPoint {
     pub(super) fn encode(&self) -> [u8; 32] {
         let mut bytes = [0; 32];
         let parts =
@@ -77,8 +71,6 @@ impl Mark {
         bytes
     }
 
-    /// Decodes the mark at the start of `bytes`. Returns `None` if the bytes are too short or do
-    /// not begin with the store's secret.
     fn decode(bytes: &[u8], store: &[u8; 16]) -> Option<Self> {
         let rest = bytes.strip_prefix(store)?;
         Some(Self {
@@ -89,23 +81,19 @@ impl Mark {
     }
 }
 
-/// An intact write batch in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Record {
-    /// The sequence number of the batch's first write.
     start: u64,
-    /// The sequence number of the batch's last write.
     end: u64,
-    /// The batch's mark, or `None` for a record that RocksDB wrote for itself.
-    mark: Option<Mark>,
+    /// The batch's sync point, or `None` for a record that RocksDB wrote for itself.
+    sync_point: Option<SyncPoint>,
 }
 
-/// One item found while reading a log file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Finding {
     Record(Record),
-    /// An intact mark that a byte-by-byte search has found in the rest of a damaged block.
-    Stray(Mark),
+    /// An intact sync point that a byte-by-byte search has found in the rest of a damaged block.
+    Stray(SyncPoint),
     /// Damaged or incomplete data, which begins at this offset in the file.
     Damage(usize),
 }
@@ -124,10 +112,7 @@ pub struct Tear {
 
 /// Checks the log in `db_dir` of the store in `dir`, and truncates a damaged end if RocksDB might
 /// replay records after the damage. Later files are emptied first, so that a crash in between
-/// leaves the same damage to be found again. `store` is the store's secret.
-///
-/// # Errors
-/// As [`inspect`], and [`StoreError::Io`] if the end cannot be removed.
+/// leaves the same damage to be found again.
 pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), StoreError> {
     let Some(Tear { path, offset, behind }) = inspect(dir, db_dir, store)? else { return Ok(()) };
     tracing::warn!(
@@ -152,7 +137,7 @@ pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), S
 }
 
 /// Checks the log without changing it. Returns its damaged end, if it has one in which no synced
-/// data was lost. `store` is the store's secret.
+/// data was lost.
 ///
 /// # Errors
 /// [`StoreError::Corrupt`] if synced data is lost, [`StoreError::Io`] if a log cannot be read.
@@ -209,9 +194,9 @@ pub(super) fn inspect(
             ),
         ));
     }
-    // No mark claims that the data after the damage was synced, so this is an interrupted write.
-    // Intact records after it must still be removed, because RocksDB silently skips a zeroed page
-    // and would replay a later commit without an earlier one.
+    // No sync point claims that the data after the damage was synced, so this is an interrupted
+    // write. Intact records after it must still be removed, because RocksDB silently skips a zeroed
+    // page and would replay a later commit without an earlier one.
     Ok(Some(Tear { path: path.clone(), offset: *offset, behind: replay.behind }))
 }
 
@@ -232,9 +217,9 @@ fn manifest_end(db_dir: &Path) -> Result<Option<(PathBuf, u64)>, StoreError> {
         return Ok(None);
     };
     let mut end = 0;
-    walk(&bytes, EDIT_HEAD, |frame| {
-        if let Frame::Record { head, .. } = frame {
-            end = last_sequence(head).unwrap_or(0).max(end);
+    walk(&bytes, EDIT_PREFIX, |frame| {
+        if let Frame::Record { prefix, .. } = frame {
+            end = last_sequence(prefix).unwrap_or(0).max(end);
         }
     });
     Ok(Some((path, end)))
@@ -261,7 +246,6 @@ fn last_sequence(mut edit: &[u8]) -> Option<u64> {
     }
 }
 
-/// Reads a LEB128 number from the start of `bytes`, and advances past it.
 fn varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0u64;
     for shift in (0..64).step_by(7) {
@@ -275,7 +259,6 @@ fn varint(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// Lists the log files, oldest first.
 fn log_files(db_dir: &Path) -> Result<Vec<PathBuf>, StoreError> {
     let failed = |source| StoreError::io("list", db_dir, source);
     let mut files = Vec::new();
@@ -292,36 +275,28 @@ fn log_files(db_dir: &Path) -> Result<Vec<PathBuf>, StoreError> {
     Ok(files.into_iter().map(|(_, path)| path).collect())
 }
 
-/// The state of a simulated replay of the log files.
 #[derive(Debug, Default)]
 struct Replay {
-    /// First sequence number in the log.
     first: Option<u64>,
-    /// Last sequence number replayed.
     end: Option<u64>,
     /// The last sequence number in table files, from the manifest.
     tables: u64,
-    /// The highest `floor` of all marks seen.
     floor: u64,
-    /// The highest `synced` of all marks seen, including those after damage.
+    /// The highest `synced` of all sync points seen, including those after damage.
     synced: u64,
-    /// The file and offset of the first damage. It is cleared again if a later file continues with
-    /// the next sequence number, because then an earlier recovery has dealt with it.
+    /// The file and offset of the first damage.
     damage: Option<(PathBuf, usize)>,
-    /// Whether intact records follow the damage.
     behind: bool,
-    /// The last file read, and its length.
     last: Option<(PathBuf, usize)>,
 }
 
 impl Replay {
-    /// Continues the replay with the `findings` of the next log file, which is `bytes` long.
     fn file(&mut self, path: &Path, bytes: usize, findings: &[Finding]) {
         for (position, finding) in findings.iter().enumerate() {
             match finding {
                 Finding::Record(record) => {
-                    if let Some(mark) = &record.mark {
-                        self.mark(mark);
+                    if let Some(sync_point) = &record.sync_point {
+                        self.raise(sync_point);
                     }
                     let in_later_file = self.damage.as_ref().is_some_and(|(at, _)| at != path);
                     let continues =
@@ -350,8 +325,8 @@ impl Replay {
                         self.behind = true;
                     }
                 }
-                Finding::Stray(mark) => {
-                    self.mark(mark);
+                Finding::Stray(sync_point) => {
+                    self.raise(sync_point);
                     self.behind = true;
                 }
                 Finding::Damage(offset) => {
@@ -364,66 +339,62 @@ impl Replay {
         self.last = Some((path.to_path_buf(), bytes));
     }
 
-    /// Raises `floor` and `synced` to the values in `mark`.
-    fn mark(&mut self, mark: &Mark) {
-        self.floor = self.floor.max(mark.floor);
-        self.synced = self.synced.max(mark.synced);
+    fn raise(&mut self, sync_point: &SyncPoint) {
+        self.floor = self.floor.max(sync_point.floor);
+        self.synced = self.synced.max(sync_point.synced);
     }
 }
 
-/// Lists the records, damage and stray marks of a log file, in order. `store` is the store's
-/// secret.
 fn findings(bytes: &[u8], store: &[u8; 16]) -> Vec<Finding> {
     let mut findings = Vec::new();
-    walk(bytes, BATCH_HEAD, |frame| match frame {
-        Frame::Record { offset, head } => findings.push(match record(head, store) {
+    walk(bytes, BATCH_PREFIX, |frame| match frame {
+        Frame::Record { offset, prefix } => findings.push(match record(prefix, store) {
             Some(record) => Finding::Record(record),
             None => Finding::Damage(offset),
         }),
         Frame::Damage { offset, rest } => {
             findings.push(Finding::Damage(offset));
-            findings.extend(stray_marks(rest, store).map(Finding::Stray));
+            findings.extend(stray_sync_points(rest, store).map(Finding::Stray));
         }
     });
     findings
 }
 
-/// Parses `head`, the first bytes of a log record. Returns `None` if the record is not a write
-/// batch.
-fn record(head: &[u8], store: &[u8; 16]) -> Option<Record> {
-    let start = u64::from_le_bytes(*head.first_chunk()?);
-    let count = u32::from_le_bytes(*head.get(8..)?.first_chunk()?);
+fn record(prefix: &[u8], store: &[u8; 16]) -> Option<Record> {
+    let start = u64::from_le_bytes(*prefix.first_chunk()?);
+    let count = u32::from_le_bytes(*prefix.get(8..)?.first_chunk()?);
     let end = start.checked_add(u64::from(count))?.saturating_sub(1);
-    let mark = head
+    let sync_point = prefix
         .get(BATCH_HEADER..)
-        .and_then(|rest| Mark::decode(rest.strip_prefix(&MARK_PREFIX)?, store));
-    Some(Record { start, end, mark })
+        .and_then(|rest| SyncPoint::decode(rest.strip_prefix(&SYNC_POINT_TAG)?, store));
+    Some(Record { start, end, sync_point })
 }
 
-/// Searches a damaged block byte by byte for intact marks of this store. For each occurrence of the
-/// secret `store`, steps back to where its *fragment* would begin, and verifies that fragment's
-/// checksum. A fragment is the part of a record that lies in one 32 KiB block of the file.
-fn stray_marks<'a>(bytes: &'a [u8], store: &'a [u8; 16]) -> impl Iterator<Item = Mark> + use<'a> {
-    const BEFORE: usize = FRAGMENT_HEADER + BATCH_HEADER + MARK_PREFIX.len();
+/// Searches a damaged block byte by byte for intact sync points of this store. For each occurrence
+/// of the secret `store`, steps back to where its [fragment](crate::frames) would begin, and
+/// verifies that fragment's checksum.
+fn stray_sync_points<'a>(
+    bytes: &'a [u8],
+    store: &'a [u8; 16],
+) -> impl Iterator<Item = SyncPoint> + use<'a> {
+    const BEFORE: usize = FRAGMENT_HEADER + BATCH_HEADER + SYNC_POINT_TAG.len();
     bytes.windows(store.len()).enumerate().filter(move |(_, window)| *window == store).filter_map(
         move |(at, _)| {
             let (kind, payload) = fragment(bytes.get(at.checked_sub(BEFORE)?..)?)?;
-            // Only a whole record (type 1) or a record's first fragment (type 2) has a mark.
+            // Only a whole record (type 1) or a record's first fragment (type 2) has a sync point.
             if !matches!(kind, 1 | 2) {
                 return None;
             }
-            record(payload, store)?.mark
+            record(payload, store)?.sync_point
         },
     )
 }
 
-/// Parses `bytes` both as a log file and as a manifest, for fuzzing. Returns the number of records
-/// found.
 pub(super) fn records(bytes: &[u8], store: &[u8; 16]) -> usize {
     let mut edits = 0usize;
-    walk(bytes, EDIT_HEAD, |frame| {
-        if let Frame::Record { head, .. } = frame {
-            edits = edits.saturating_add(usize::from(last_sequence(head).is_some()));
+    walk(bytes, EDIT_PREFIX, |frame| {
+        if let Frame::Record { prefix, .. } = frame {
+            edits = edits.saturating_add(usize::from(last_sequence(prefix).is_some()));
         }
     });
     let found = findings(bytes, store);

@@ -97,7 +97,7 @@ fn operate(
 /// Each method of the table, with the known parameters and examples for the other required ones.
 fn calls(known: &Value) -> Vec<(&'static str, Value)> {
     let document = openrpc::document();
-    let call = |(row, described): (&methods::MethodRow, &Value)| {
+    let call = |(row, described): (&methods::MethodSpec, &Value)| {
         let example = (row.params.example)();
         let params = described["params"].as_array().unwrap().iter().filter_map(|param| {
             let name = param["name"].as_str().unwrap();
@@ -198,7 +198,7 @@ fn peer_requests(
     let state = [
         sync::Ask::Standing,
         sync::Ask::Hold(epoch),
-        sync::Ask::Head(epoch),
+        sync::Ask::Manifest(epoch),
         sync::Ask::Chunk(epoch, Tree::Objects, [0; _]),
         sync::Ask::Outboxes,
         sync::Ask::Parcels(shard, 0, 1),

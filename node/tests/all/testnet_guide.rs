@@ -256,8 +256,8 @@ fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
     }
     assert!(replicas.iter().all(|replica| replica.info().unwrap().faucet.is_none()));
     // Each founder has one seat, the same in all shards, and three of them begin as sequencers.
-    for (node, holder) in &book.holders {
-        assert_eq!(holder.operator.to_string(), founders[usize::from(node.replica.0)].name);
+    for (node, assignment) in &book.assignments {
+        assert_eq!(assignment.operator.to_string(), founders[usize::from(node.replica.0)].name);
     }
     let sequencers = replicas.iter().step_by(4).map(|it| metric(it, "smt_log_sequencer"));
     assert_eq!(sequencers.collect::<Vec<_>>(), [0, 1, 2]);

@@ -664,7 +664,7 @@ def fill_and_mend(folder, options):
     net.wait_until_ready()
     load = Load(net, options.seed, 1, 0.1)
     until(
-        "two windows have passed",
+        "two volumes have passed",
         lambda: net.metric("follower", "smt_archive_last_epoch") > 512,
         0.5,
     )
@@ -725,7 +725,7 @@ def check_false_start(net):
         net.folder / "published", net.folder / "liar", ignore=shutil.ignore_patterns("0000")
     )
     (net.folder / "liar/root/index.json").write_text(
-        '{"start": 1000000, "windows": [], "pieces": [], "checkpoints": []}'
+        '{"start": 1000000, "volumes": [], "pieces": [], "checkpoints": []}'
     )
     for source in ("liar", "published"):
         with published(net.folder / source) as url:
@@ -795,28 +795,28 @@ def check_other_history(net, old_payments):
 
 
 def measure_size(folder, _):
-    """Compares whole windows, because pieces do not last."""
+    """Compares whole volumes, because pieces do not last."""
     net = Net(folder, 3, 1000, 30)
     for seat in net.seats:
         net.start(seat, *(["--archive", "archive"] if seat.endswith("-0") else []))
     net.wait_until_ready()
 
-    def window(first):
+    def volume(first):
         paths = [
             folder / f"archive/{shard}/0000/{first:010}-{first + 255:010}.segment"
             for shard in net.shards
         ]
         until(
-            f"the window from epoch {first} on is sealed",
+            f"the volume from epoch {first} on is sealed",
             lambda: all(path.exists() for path in paths),
             1,
             400,
         )
         return sum(path.stat().st_size for path in paths)
 
-    idle = window(1) / 3 / 256 * 86_400
+    idle = volume(1) / 3 / 256 * 86_400
     load = Load(net, 0, 1, 0.1, "received")
-    busy = window(257)
+    busy = volume(257)
     load.stop()
     payments = [
         row for row in exported(net, "payments", "archive") if 257 <= int(row["epoch"]) <= 512

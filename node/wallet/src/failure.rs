@@ -1,9 +1,8 @@
 //! Converts the wallet's errors into command failures, each with an exit code, an error kind and
 //! advice for the user.
 //!
-//! The error kind is a stable name, such as `wrong_passphrase`, that scripts read from the JSON
-//! output. `Failure::with` adds further fields to that output. The exit code is `Exit::Unfinished`
-//! if repeating the command can complete its work, and `Exit::Failed` if it would fail again.
+//! The exit code is `Exit::Unfinished` if repeating the command can complete its work, and
+//! `Exit::Failed` if it would fail again.
 
 use crate::keystore::KeystoreError;
 use crate::names::NamesError;
@@ -55,8 +54,8 @@ impl From<KeystoreError> for Failure {
 }
 
 impl IntoFailure for Error {
-    /// Converts the error of a request to a node. If `refused` is set, an object's program has
-    /// refused the call and has chosen the error's kind and message.
+    /// If `refused` is set, an object's program has refused the call and has chosen the error's
+    /// kind and message.
     fn into_failure(self) -> Failure {
         if self.refused {
             // `foreign` escapes the untrusted message before it is printed as text.
@@ -99,7 +98,6 @@ pub fn attempt_failure(mut error: Error) -> Failure {
 }
 
 impl IntoFailure for Refusal {
-    /// Converts an object's refusal of a payment into a failure that states that nothing was paid.
     fn into_failure(self) -> Failure {
         let text = format!(
             "the object has refused the payment, so the amount comes back: {}",
@@ -109,8 +107,8 @@ impl IntoFailure for Refusal {
     }
 }
 
-/// Prepares the error of a request for printing. Connection failures are mapped to the error kinds
-/// that commands use, and text from the endpoint is reduced to one line.
+/// Maps connection failures to the error kinds that commands use, and reduces text from the
+/// endpoint to one line.
 fn printable(error: Error) -> Error {
     // If no endpoint accepted a connection, the detail `cause` has the kind of the underlying
     // error.

@@ -20,10 +20,8 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The format version of an open id's file.
 const VERSION: u32 = 1;
 
-/// The maximum size of an open id's file, in bytes.
 const FILE_BYTES_MAX: usize = 16 << 10;
 
 /// How the terms of a call begin.
@@ -85,7 +83,6 @@ pub fn unsettled(mut failure: Failure) -> Failure {
     failure.with("final", false)
 }
 
-/// The contents of an open id's file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Record {
@@ -110,7 +107,6 @@ pub fn open_ids(network: &Network, signer: &Address) -> Result<Vec<(RequestId, S
     Ok(open.into_iter().map(|(id, record)| (id, record.terms)).collect())
 }
 
-/// Reads the files of all open ids.
 fn stored(wallet_dir: &Path) -> impl Iterator<Item = Result<(RequestId, Record), Failure>> {
     fs::read_dir(wallet_dir.join("open")).into_iter().flatten().flatten().filter_map(|entry| {
         let id = entry.file_name().to_str()?.parse().ok()?;
@@ -118,7 +114,7 @@ fn stored(wallet_dir: &Path) -> impl Iterator<Item = Result<(RequestId, Record),
     })
 }
 
-/// Reads an open id's file. Returns `None` if another command has just closed the id.
+/// Returns `None` if another command has just closed the id.
 fn read(path: &Path) -> Result<Option<Record>, Failure> {
     let bytes = match durable::read(path, FILE_BYTES_MAX) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -168,7 +164,7 @@ impl Request {
             .or_else(|failure| named.map(|_| Vec::new()).ok_or(failure))?
             .into_iter()
             .filter(|(id, stored)| *stored == terms && named.is_none_or(|named| named == *id))
-            .find_map(|(id, _)| Request::claim(&dir, id));
+            .find_map(|(id, _)| Request::try_lock(&dir, id));
         match (earlier, named) {
             (Some(earlier), _) if once.again => {
                 say(&format!("warning: the earlier id {} has no answer", earlier.id));
@@ -187,14 +183,14 @@ impl Request {
     }
 
     /// Locks an open id. Returns `None` if another command is using it, or has just closed it.
-    fn claim(dir: &Path, id: RequestId) -> Option<Request> {
+    fn try_lock(dir: &Path, id: RequestId) -> Option<Request> {
         let path = dir.join(id.to_string());
         let lock =
             File::open(&path).ok().filter(|file| file.try_lock().is_ok() && path.exists())?;
         Some(Request { id, is_new: false, file: Some((path, lock)) })
     }
 
-    /// Stores a new id. Its file is locked before it gets its name, so no other command claims it.
+    /// Stores a new id. Its file is locked before it gets its name, so no other command takes it.
     fn store(dir: &Path, id: RequestId, record: &Record) -> io::Result<Request> {
         let (path, draft) = (dir.join(id.to_string()), dir.join(format!("{id}.new")));
         durable::make_dir(dir)?;

@@ -13,7 +13,7 @@
 //! cost are associated data. The checksum only distinguishes a damaged file from a wrong
 //! passphrase.
 //!
-//! Files have mode 0600 in a directory of mode 0700. Files that others can read are refused.
+//! Files have mode 0600 in a directory of mode 0700, and are refused if others can read them.
 
 use crate::phrase::Phrase;
 use crate::secret::{Passphrase, SecretError, Seed, Seeds, random};
@@ -28,16 +28,14 @@ use std::path::{Path, PathBuf};
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
-/// The format version of key files. Files of any other version are refused.
+/// The format version of key files.
 pub const VERSION: u32 = 1;
 
-/// The maximum size of a key file, in bytes.
 const FILE_BYTES_MAX: usize = 4_096;
 
 /// The maximum number of keys that can be listed.
 pub const KEYS_MAX: usize = 10_000;
 
-/// BLAKE3 context of the checksum.
 const CHECKSUM_CONTEXT: &str = "smt 2026-11-20 wallet key file checksum";
 
 /// The Argon2id parameters, which determine how expensive each guess at a passphrase is.
@@ -61,7 +59,6 @@ impl Cost {
     /// memory or time.
     pub const MAX: Cost = Cost { memory_kib: 1_024 * 1_024, passes: 32, lanes: 16 };
 
-    /// Returns whether no parameter exceeds its limit in `Cost::MAX`.
     fn is_bounded(self) -> bool {
         self.memory_kib <= Cost::MAX.memory_kib
             && self.passes <= Cost::MAX.passes
@@ -194,8 +191,8 @@ pub enum KeystoreError {
     },
 }
 
-/// An encrypted key with the parameters for decrypting it. These are the fields that the checksum
-/// covers, in the file's order. Binary values are in hex.
+/// An encrypted key with the parameters for decrypting it, in hex. These are the fields that the
+/// checksum covers, in the file's order.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Sealed {
@@ -210,7 +207,6 @@ struct Sealed {
     seed: String,
 }
 
-/// The JSON document in a key file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct KeyFile {
@@ -226,8 +222,8 @@ impl Sealed {
         Ok(hex::encode(blake3::derive_key(CHECKSUM_CONTEXT, &serde_json::to_vec(self)?)))
     }
 
-    /// Returns the associated data of the encryption. It is authenticated, so decryption fails if
-    /// somebody has altered the version, the address or the cost.
+    /// The associated data is authenticated, so decryption fails if somebody has altered the
+    /// version, the address or the cost.
     fn associated(&self) -> Vec<u8> {
         let cost = self.cost;
         format!(
@@ -238,7 +234,6 @@ impl Sealed {
     }
 }
 
-/// Serialises a key with its checksum, in the canonical form of a key file.
 fn file_bytes(key: Sealed) -> Result<Vec<u8>, serde_json::Error> {
     let checksum = key.checksum()?;
     let mut bytes = serde_json::to_vec_pretty(&KeyFile { key, checksum })?;
@@ -314,8 +309,6 @@ impl Keystore {
         self.store(name, &secret, crate::address_of(public), passphrase, cost)
     }
 
-    /// Encrypts `secret` and writes it durably to a new key file. Fails if the store already has a
-    /// key with this name or this address.
     fn store(
         &self,
         name: &KeyName,
@@ -405,14 +398,12 @@ impl Keystore {
     /// As [`Keystore::unlock`], and [`KeystoreError::NoPhrase`].
     pub fn phrase(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Phrase, KeystoreError> {
         let (_, rest) = self.decrypt(name, passphrase)?;
-        // The phrase's entropy follows the 32 bytes of the seed for private payments.
         rest.get(32..)
             .and_then(Phrase::from_entropy)
             .ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
     }
 
-    /// Decrypts a key file. Returns the key's seed, and the bytes of the secret that follow the
-    /// seed.
+    /// Returns the key's seed, and the bytes of the secret that follow it.
     fn decrypt(
         &self,
         name: &KeyName,
@@ -448,7 +439,6 @@ impl Keystore {
     }
 }
 
-/// Fails if other users can access `path`. `want` is the mode that the error message recommends.
 fn check_permissions(path: &Path, want: u32) -> Result<(), KeystoreError> {
     let mode = durable::foreign_mode(path)
         .map_err(|source| KeystoreError::File { path: path.to_owned(), source })?;
@@ -462,7 +452,6 @@ fn damaged(path: &Path, reason: impl std::fmt::Display) -> KeystoreError {
     KeystoreError::Damaged { path: path.to_owned(), reason: reason.to_string() }
 }
 
-/// Decodes `text` as exactly `N` bytes in hex. `path` and `field` name its source in the error.
 fn unhex<const N: usize>(path: &Path, field: &str, text: &str) -> Result<[u8; N], KeystoreError> {
     let mut bytes = [0u8; N];
     hex::decode_to_slice(text, &mut bytes)
@@ -470,8 +459,7 @@ fn unhex<const N: usize>(path: &Path, field: &str, text: &str) -> Result<[u8; N]
     Ok(bytes)
 }
 
-/// Reads a key file, and checks everything that needs no passphrase. Returns the encrypted key and
-/// its address.
+/// Reads a key file, and checks everything that needs no passphrase.
 fn read(path: &Path) -> Result<(Sealed, Address), KeystoreError> {
     check_permissions(path, 0o600)?;
     let bytes = durable::read(path, FILE_BYTES_MAX)
@@ -479,8 +467,7 @@ fn read(path: &Path) -> Result<(Sealed, Address), KeystoreError> {
     parse(path, &bytes)
 }
 
-/// Parses the bytes of a key file, and checks its checksum, version, canonical form, algorithms and
-/// cost. Returns the encrypted key and its address. `path` is used only in errors.
+/// `path` is used only in errors.
 fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> {
     let text = smt_base::text::decode(bytes).map_err(|error| damaged(path, error))?;
     let value: serde_json::Value =
@@ -517,8 +504,6 @@ fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> 
     Ok((key, address))
 }
 
-/// Encrypts `secret` under the passphrase, with a fresh random salt and nonce. `path` is used only
-/// in errors.
 fn seal(
     path: &Path,
     secret: &[u8],
@@ -551,8 +536,6 @@ fn normalised(passphrase: &Passphrase) -> Passphrase {
     Zeroizing::new(passphrase.nfc().collect())
 }
 
-/// Derives the encryption key from the passphrase with Argon2id, and returns a cipher with that
-/// key.
 fn cipher(
     passphrase: &Passphrase,
     salt: &[u8],

@@ -6,7 +6,7 @@
 //! | [`secret`], [`keystore`] | reading secrets, storing keys encrypted |
 //! | [`keyring`] | what the name of a key means in a network |
 //! | [`phrase`] | recovery phrases, and the keys that are derived from them |
-//! | [`network`] | the genesis that the wallet has *pinned*, that is, stored as the only one for a network |
+//! | [`network`] | the genesis that the wallet has pinned for each network |
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
 //! | [`remote`] | a network's endpoints, behind one connection of [`smt_client`] |
 //! | [`ids`] | the request ids of commands that have not printed an answer |
@@ -60,8 +60,6 @@ pub fn address_of(seed: &Seed) -> Address {
     SecretKey::from_seed(*seed.as_bytes()).public().address()
 }
 
-/// Returns whether `text` is a valid name for a key or a network: 1 to 64 characters from
-/// `a–z 0–9 - _`, starting with a letter or digit.
 fn is_name(text: &str) -> bool {
     let is_letter = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     text.len() <= 64

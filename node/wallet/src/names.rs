@@ -1,15 +1,11 @@
-//! Stores the names that the user has given to networks, such as `testnet`. Commands resolve
-//! `--network NAME` here.
+//! Stores the names that the user has given to networks, such as `testnet`.
 //!
-//! A name maps to a genesis hash and to the endpoints that serve that network. All names and the
-//! default are in one file, `networks.json`, which is replaced as a whole under a lock. The module
-//! [`network`](crate::network) *pins* the genesis itself: it stores the file, and accepts no other
-//! genesis for that network's number. So a named network's receipts and proofs can be verified
-//! offline.
+//! All names and the default are in one file, `networks.json`, which is replaced as a whole under a
+//! lock. The module [`network`](crate::network) pins the genesis itself, so a named network's
+//! receipts and proofs can be verified offline.
 //!
-//! A name normally keeps its genesis hash until the name is removed. The exception is a restart, in
-//! which a stopped network continues under a new genesis that lists the old genesis as an
-//! *ancestor*. The name can then be moved to the new genesis.
+//! A name keeps its genesis hash until it is removed, or is moved to a genesis that lists the old
+//! one as an [ancestor](smt_types::genesis::Ancestor).
 //!
 //! The name `local` is built in. It always refers to the development network on this machine, never
 //! to another kind of network.
@@ -30,17 +26,14 @@ const FILE: &str = "networks.json";
 const LOCK_FILE: &str = "networks.lock";
 const LOCAL: &str = "local";
 
-/// The format version of the file.
 const VERSION: u32 = 1;
 
-/// The maximum number of names in a wallet.
 const NAMES_MAX: usize = 256;
 
 /// The maximum number of endpoints of a network. A command may try them all.
 const ENDPOINTS_MAX: usize = 8;
 
-/// The maximum size of the file, in bytes. It fits the maximum number of names, each with the
-/// maximum number of URLs.
+/// Fits the maximum number of names, each with the maximum number of URLs.
 const FILE_BYTES_MAX: usize = 32 << 20;
 
 /// A network's name: 1 to 64 characters from `a–z 0–9 - _`, starting with a letter or digit.
@@ -63,7 +56,6 @@ impl NetworkName {
 impl TryFrom<String> for NetworkName {
     type Error = NamesError;
 
-    /// Validates a name. The error quotes at most 80 characters of an invalid name.
     fn try_from(text: String) -> Result<Self, NamesError> {
         if crate::is_name(&text) {
             Ok(NetworkName(text))
@@ -105,7 +97,7 @@ pub struct Named {
 #[serde(deny_unknown_fields)]
 pub struct Names {
     version: Version<VERSION>,
-    /// The default network. It is `None` until a network is added or the user chooses `local`.
+    /// `None` until a network is added or the user chooses `local`.
     default: Option<NetworkName>,
     networks: BTreeMap<NetworkName, Named>,
     /// The endpoint of each network that `join` has added for its own follower.
@@ -364,8 +356,6 @@ fn with_passwords<S: serde::Serializer>(urls: &[EndpointUrl], to: S) -> Result<S
     to.collect_seq(urls.iter().map(EndpointUrl::expose_secret))
 }
 
-/// Reads the names file, applies `edit` and replaces the file, holding a lock that makes other
-/// processes wait.
 fn change<T>(
     wallet_dir: &Path,
     edit: impl FnOnce(&mut Names) -> Result<T, NamesError>,
@@ -393,7 +383,6 @@ fn damaged(path: PathBuf, error: &serde_json::Error) -> NamesError {
     NetworkError::Damaged { path, reason: error.to_string() }.into()
 }
 
-/// Serialises and deserialises a genesis hash as 64 hex digits.
 mod hash_text {
     use serde::{Deserialize as _, Deserializer, Serializer, de::Error as _};
     use smt_types::Digest;

@@ -4,10 +4,9 @@
 //! Payments name a network only by a 32-bit number. If two networks had the same
 //! number, a payment signed for one would also be valid in the other.
 //!
-//! So on first contact the wallet *pins* the network: it records the genesis hash for this number
-//! (the *pin*), and stores the genesis file. From then on it refuses an endpoint with the same
-//! number but another genesis. [`smt_client::Network`] verifies receipts and proofs against the
-//! pinned genesis.
+//! So on first contact the wallet *pins* the network: it records the genesis hash for this number,
+//! and stores the genesis file. From then on it refuses an endpoint with the same number but
+//! another genesis.
 
 use serde::{Deserialize, Serialize};
 use smt_api::schema::NodeInfo;
@@ -26,7 +25,6 @@ use std::path::{Path, PathBuf};
 /// The format version of everything in a network's directory. It is stored in the pin.
 const VERSION: u32 = 1;
 
-/// The maximum size of a pin's file, in bytes.
 const PIN_BYTES_MAX: usize = 4_096;
 
 /// The contents of `pin.json`, which ties a network's directory to one genesis.
@@ -40,7 +38,6 @@ struct Pin {
 }
 
 impl Pin {
-    /// Reads the pin in a network's directory, or returns `None` if there is none.
     fn read(dir: &Path) -> Result<Option<Pin>, NetworkError> {
         let path = dir.join("pin.json");
         let bytes = match durable::read(&path, PIN_BYTES_MAX) {
@@ -60,10 +57,8 @@ impl Pin {
 /// A network whose genesis is pinned.
 #[derive(Clone, Debug)]
 pub struct Network {
-    /// The network's directory in the wallet, with the pin, the genesis and the receipts.
     dir: PathBuf,
     verified: smt_client::Network,
-    /// A message for the user, set only if the network has just been pinned.
     notice: Option<String>,
 }
 
@@ -161,9 +156,8 @@ pub enum NetworkError {
     },
 }
 
-/// Returns the advice for [`NetworkError::OtherGenesis`]. Forgetting a network also forgets its
-/// receipts, so we suggest it only for a development network. For any other network, one endpoint's
-/// claim is not enough reason to give up those records.
+/// Forgetting a network also forgets its receipts, so we suggest it only for a development network.
+/// For any other network, one endpoint's claim is not enough reason to give up those records.
 fn advice(network: NetworkId, is_development: bool) -> String {
     if is_development {
         format!(
@@ -205,9 +199,8 @@ pub fn read_genesis(
 }
 
 impl Network {
-    /// Returns the network that an endpoint reports in `info`. The network is checked against the
-    /// wallet's pin, or is pinned now if it is new. `wanted` is the genesis hash that the user
-    /// expects, if any. `fetch` downloads the genesis with a given hash.
+    /// Returns the network that an endpoint reports in `info`, checked against the wallet's pin, or
+    /// pinned now if it is new. `wanted` is the genesis hash that the user expects, if any.
     pub(crate) fn contact(
         wallet_dir: &Path,
         info: &NodeInfo,
@@ -307,8 +300,8 @@ impl Network {
         Ok(away)
     }
 
-    /// Loads a pinned network from its directory. Checks the stored genesis against the file digest
-    /// in the pin, which is cheaper than recomputing the genesis hash.
+    /// Checks the stored genesis against the file digest in the pin, which is cheaper than
+    /// recomputing the genesis hash.
     fn load(dir: &Path) -> Result<Network, NetworkError> {
         let Some(pin) = Pin::read(dir)? else {
             return Err(NetworkError::Unknown(format!("the network of {}", dir.display())));
@@ -358,7 +351,6 @@ impl Network {
         Ok(Network { dir, verified, notice })
     }
 
-    /// Writes the pin, unless there is one, and stores the genesis.
     fn store(&self) -> Result<(), NetworkError> {
         let (genesis_hash, file_digest) = (self.hash().into(), self.genesis().file_digest().into());
         let pin = serde_json::json!(Pin { version: Version::default(), genesis_hash, file_digest })
@@ -404,7 +396,6 @@ impl Network {
         &self.dir
     }
 
-    /// Returns the wallet's directory.
     pub(crate) fn wallet_dir(&self) -> &Path {
         self.dir.ancestors().nth(2).expect("a network's directory is `networks/<number>` in it")
     }
@@ -422,13 +413,13 @@ impl Network {
     }
 }
 
-/// Returns the directory of a network's data. It is named after the network's number, because that
-/// is all that a signature says about its network.
+/// The directory is named after the network's number, because that is all that a signature says
+/// about its network.
 fn network_dir(wallet_dir: &Path, network: NetworkId) -> PathBuf {
     wallet_dir.join("networks").join(network.to_string())
 }
 
-/// Returns the directory of `network`. Fails if its number is pinned to a genesis hash other than
+/// Returns the directory of `network`, unless its number is pinned to a genesis hash other than
 /// `found`.
 fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathBuf, NetworkError> {
     let dir = network_dir(wallet_dir, network);
@@ -438,8 +429,6 @@ fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathB
     }
 }
 
-/// Builds the error for a genesis hash, `found`, that differs from the pinned hash. Looks up
-/// whether the pinned network is a development network, because the error's advice depends on that.
 fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) -> NetworkError {
     let is_development = match Network::load(dir) {
         Ok(pinned) => pinned.genesis().is_development(),
@@ -449,7 +438,6 @@ fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) 
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }
 }
 
-/// Returns the notice that tells the user about a newly pinned network.
 fn first_contact(dir: &Path, network: NetworkId, hash: Digest, is_user_supplied: bool) -> String {
     let source = if is_user_supplied { "" } else { ", according to the endpoint" };
     let mut text =

@@ -1,6 +1,5 @@
-//! Generates and parses recovery phrases, and derives keys from them. A recovery phrase is a list
-//! of words that the user writes down as the backup of a wallet key. One phrase yields many keys,
-//! which are selected by an *account number*.
+//! Generates and parses recovery phrases, and derives keys from them. One phrase yields many keys,
+//! which are selected by an account number.
 //!
 //! [BIP-39] turns the English words into 64 bytes, with an empty BIP-39 passphrase. [SLIP-10]
 //! derives an ed25519 key from these bytes, at the path `m/44'/7564660'/ACCOUNT'`. The coin type,
@@ -26,7 +25,7 @@ const PATH: [u32; 2] = [44, 0x73_6d_74];
 /// ZIP-32, and our coin type.
 const PRIVATE_PATH: [u32; 2] = [32, 0x73_6d_74];
 
-/// The bit that marks an index as hardened. SLIP-10 allows only hardened indexes for ed25519.
+/// SLIP-10 allows only hardened indexes for ed25519.
 const HARDENED: u32 = 1 << 31;
 
 /// The highest account number.
@@ -92,13 +91,10 @@ impl Phrase {
         Seeds { public, private }
     }
 
-    /// Returns the phrase that encodes `entropy`, or `None` for a length that BIP-39 does not
-    /// allow.
     pub(crate) fn from_entropy(entropy: &[u8]) -> Option<Phrase> {
         Mnemonic::from_entropy_in(Language::English, entropy).ok().map(Phrase)
     }
 
-    /// Returns the random bytes that the words encode.
     pub(crate) fn entropy(&self) -> Zeroizing<Vec<u8>> {
         let all = Zeroizing::new(self.0.to_entropy_array());
         Zeroizing::new(all.0.get(..all.1).unwrap_or_default().to_vec())
@@ -118,8 +114,6 @@ struct Extended {
 }
 
 impl Extended {
-    /// Computes HMAC-SHA512 of `data` under `secret`, and splits it into the key and the chain
-    /// code.
     fn of(secret: &[u8], data: &[&[u8]]) -> Extended {
         let mut mac =
             Hmac::<Sha512>::new_from_slice(secret).expect("HMAC takes keys of any length");

@@ -39,7 +39,6 @@ pub fn by_hash(network: &Network, hash: PaymentId) -> Option<Payment> {
     read(network, |name| name.ends_with(&hash)).next()
 }
 
-/// Reads and verifies the receipts whose names satisfy `is_wanted`, in descending order of names.
 fn read(network: &Network, is_wanted: impl Fn(&str) -> bool) -> impl Iterator<Item = Payment> {
     let entries = fs::read_dir(network.dir().join("receipts")).into_iter().flatten().flatten();
     let mut paths: Vec<_> = entries

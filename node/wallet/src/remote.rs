@@ -1,12 +1,8 @@
-//! Gives commands blocking RPC calls to a network. `Remote` holds the URLs of the network's
-//! endpoints, and reaches them through one [`Connection`] of the client library.
+//! Gives commands blocking RPC calls to a network.
 //!
 //! A command starts with the first endpoint that is ready, and fails over to the next if that one
 //! fails, hangs or lags behind. A request tries each endpoint only once, so the user learns
 //! promptly if none works.
-//!
-//! A *named* network is one that the user has saved in the wallet under a name, with its genesis
-//! hash and its endpoints.
 
 use crate::IntoFailure as _;
 use crate::names::{Named, NetworkName};
@@ -34,11 +30,10 @@ use std::time::Duration;
 pub struct Remote {
     name: Option<NetworkName>,
     genesis_hash: Option<Digest>,
-    /// The endpoints' URLs. If the user gave neither a network name nor a URL, this is unset until
-    /// the development network on this machine is found.
+    /// Unless the user gave a network name or a URL, this is unset until the development network on
+    /// this machine is found.
     endpoints: OnceLock<Vec<EndpointUrl>>,
     connection: OnceLock<Connection>,
-    /// The key to log in with, once `log_in` has set it.
     user: OnceLock<Key>,
 }
 
@@ -56,7 +51,7 @@ impl Remote {
         }
     }
 
-    /// Targets a named network. Endpoints with another genesis are never used.
+    /// Targets a [`Named`] network. Endpoints with another genesis are never used.
     #[must_use]
     pub fn named(name: NetworkName, Named { genesis_hash, endpoints }: Named) -> Remote {
         Remote {
@@ -128,7 +123,6 @@ impl Remote {
         let index = match self.name {
             Some(_) => block_on(self.connection().map_err(Error::into_failure)?.endpoint_index())
                 .map_err(Error::into_failure)?,
-            // A network without a name has exactly one endpoint.
             None => 0,
         };
         Ok(endpoints.get(index).expect("the connection was made with these endpoints"))
@@ -269,13 +263,11 @@ impl Remote {
         block_on(connection.reply(id, object)).map_err(Error::into_failure)
     }
 
-    /// Does the same as `call`, but returns the client library's error instead of a `Failure`.
     fn request<M: MethodDef>(&self, params: &M::Params) -> smt_client::Result<M::Reply> {
         block_on(self.connection()?.call_each(M::NAME, &json!(params)))
     }
 
-    /// Returns the endpoints' URLs. If the user gave none, looks for a development network at the
-    /// default local URLs, and remembers the URL that it finds.
+    /// If the user gave no URL, this looks for a development network at the default local URLs.
     fn endpoints(&self) -> smt_client::Result<&[EndpointUrl]> {
         if let Some(endpoints) = self.endpoints.get() {
             return Ok(endpoints);
@@ -284,8 +276,7 @@ impl Remote {
         Ok(self.endpoints.get_or_init(|| vec![url]))
     }
 
-    /// Opens a connection that prefers an endpoint that satisfies `is_wanted`. Also returns the
-    /// number of endpoints that did not answer, or 0 if a wanted endpoint was found.
+    /// Opens a connection as [`Remote::preferring`] describes.
     fn connect(
         &self,
         is_wanted: impl Fn(&NodeInfo) -> bool,

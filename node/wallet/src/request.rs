@@ -27,7 +27,7 @@ pub struct WalletRequest {
     pub payee: Option<Address>,
     /// The money. With 0 and no call, the user chooses the amount.
     pub amount: Amount,
-    /// The note to the payee, which is empty for a call.
+    /// The text for the payee, which is empty for a call.
     pub memo: String,
     /// The id of a method of the payee, and its arguments in CBOR.
     pub call: Option<(u32, Vec<u8>)>,
@@ -37,7 +37,6 @@ pub struct WalletRequest {
     pub asset: Option<Address>,
     /// The sender's id, which is never signed itself.
     id: Option<RequestId>,
-    /// The prefixes of the addresses.
     prefixes: Vec<Hrp>,
 }
 
@@ -141,7 +140,6 @@ fn address(text: &str) -> Option<(Hrp, Address)> {
     Address::parse(text).ok()
 }
 
-/// Parses a field that may be absent.
 fn read<T>(
     text: Option<&str>,
     name: &str,

@@ -15,10 +15,8 @@ pub const PASSPHRASE_BYTES_MAX: usize = 1_024;
 /// The minimum length of a new key's passphrase, in bytes.
 pub const PASSPHRASE_BYTES_MIN: usize = 8;
 
-/// The maximum size of a file with one hex key, in bytes. It fits 64 digits and some white space.
 const KEY_FILE_BYTES_MAX: usize = 256;
 
-/// The maximum size of a file with a recovery phrase, in bytes.
 const PHRASE_FILE_BYTES_MAX: usize = 1_024;
 
 /// The 32 secret bytes of an ed25519 key. Wiped from memory when dropped, never printed.
@@ -209,8 +207,6 @@ impl PassphraseSource {
         Ok(passphrase)
     }
 
-    /// Reads the first line from `--passphrase-fd` or `--passphrase-file`. Returns `None` if
-    /// neither is set.
     fn read_given(&self) -> Result<Option<Passphrase>, SecretError> {
         let path = match (&self.passphrase_fd, &self.passphrase_file) {
             // Reopen the descriptor by its path, because safe Rust cannot take ownership of a raw
@@ -261,7 +257,6 @@ pub fn prompt_seed() -> Result<Seed, SecretError> {
     Seed::from_hex(&prompt("the key", "Key (64 hex digits): ")?)
 }
 
-/// Reads a secret of at most `max` bytes from a file, or from standard input if `path` is `-`.
 fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
     if path == Path::new("-") {
         bounded_text(io::stdin().lock(), "standard input", max)
@@ -271,23 +266,18 @@ fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError>
     }
 }
 
-/// Opens a file that holds a secret, and returns it with the name to use in errors. Fails if other
-/// users can access the file.
 fn open_secret(path: &Path) -> Result<(File, String), SecretError> {
     let name = path.display().to_string();
     // The user may have passed the secret itself instead of a path, so keep it out of error
     // messages.
     let name = if name.contains('/') { &name } else { text::unless_secret(&name) };
     let fault = |source| SecretError::Read { from: name.to_owned(), source };
-    // `foreign_mode` returns the permission bits that give other users access.
     if durable::foreign_mode(path).map_err(fault)? != 0 {
         return Err(SecretError::TooOpen(path.to_owned()));
     }
     Ok((File::open(path).map_err(fault)?, name.to_owned()))
 }
 
-/// Reads at most `max` bytes of text into a string that is wiped when dropped. `from` names the
-/// source in errors.
 fn bounded_text(
     source: impl io::Read,
     from: &str,
@@ -303,8 +293,6 @@ fn bounded_text(
     }
 }
 
-/// Shows the prompt `text` on the terminal, and reads a line with echo turned off. `what` names the
-/// secret in the error if there is no terminal.
 fn prompt(what: &'static str, text: &str) -> Result<Zeroizing<String>, SecretError> {
     // The prompt goes to the controlling terminal itself, so standard output stays clean for
     // --json.

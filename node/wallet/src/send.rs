@@ -1,7 +1,6 @@
 //! Makes payments for the wallet's commands.
 //!
-//! [`smt_client::Wallet`] does the signing and retrying. This file wraps it in blocking calls with
-//! one deadline, keeps the receipts, and words the errors for the command line.
+//! [`smt_client::Wallet`] does the signing and retrying.
 
 use crate::IntoFailure as _;
 use crate::failure::attempt_failure;
@@ -39,7 +38,7 @@ pub struct Terms {
     pub payee: Address,
     /// The amount, or `None` for the whole balance less the fee.
     pub amount: Option<Amount>,
-    /// A note to the payee, or a call of an object's method.
+    /// A text for the payee, or a call of an object's method.
     pub memo: Vec<u8>,
 }
 

@@ -1,12 +1,9 @@
-//! Sanitises a program's *description*, the list of its methods, events and types, before a
-//! generator turns it into a TypeScript, Python or Rust client.
+//! Sanitises a program's [`Description`] before a generator turns it into a TypeScript, Python or
+//! Rust client.
 //!
 //! Anybody can publish a program, so its names and its documentation (`text`) are untrusted, and
 //! must not be able to inject code. Every name becomes a valid identifier that is unique in its
 //! scope, and every text becomes a single line.
-//!
-//! In a description, a *record* is a struct and a *choice* is an enum, whose variants are its
-//! *cases*. A `Named` is a field or a parameter, with its type in `of`.
 
 use crate::library::Library;
 use smt_ledger::objects::{
@@ -39,8 +36,8 @@ pub(super) struct Rules {
     pub(super) takes_any_key: bool,
 }
 
-/// A sanitised description. All its names are valid identifiers, and each of its texts is one line.
-/// A generator still has to escape anything in a text that would end a comment.
+/// A sanitised description. A generator still has to escape anything in a text that would end a
+/// comment.
 pub(super) struct Program {
     pub(super) name: String,
     pub(super) text: String,
@@ -56,9 +53,8 @@ pub(super) struct Program {
     /// `init` method, which sets a new object's state.
     pub(super) create: (String, Vec<Named>),
     /// The client's member for the object's `Presence` field, if there is one, and the type of that
-    /// field's values. Such a field tracks the users who are online, with a value for each.
+    /// field's values.
     pub(super) presence: Option<Named>,
-    /// Where the client imports its library from.
     pub(super) library: Library,
 }
 
@@ -84,7 +80,7 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
     let mut types = Types { rules, names: Names::new(rules.types), declared: Vec::new() };
     let name = types.names.reserve(pascal(&of.name));
     let mut names = Names::new(&format!("{} {}", rules.members, rules.methods));
-    // The generators add this parameter to a *payable* method, whose calls can carry money.
+    // The generators add this parameter to a payable method.
     let paying = format!("{} pay", rules.parameters);
     let method = |method: &Method| Method {
         name: names.reserve((rules.spell)(&method.name)),
@@ -95,7 +91,6 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
         payable: method.payable && method.kind == MethodKind::Mutator,
         ..*method
     };
-    // `is_listed` leaves out the methods that clients cannot call, and those that the SDK adds.
     let methods = of.methods.iter().filter(|method| method.is_listed()).map(method).collect();
     let event = |event: &objects::Event| Event {
         name: event
@@ -135,10 +130,8 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
     }
 }
 
-/// Sanitises types, and collects the records and choices that the client has to declare.
 struct Types<'a> {
     rules: &'a Rules,
-    /// The type names that are taken.
     names: Names,
     /// Each declared type, in its original and its sanitised form. Lookups compare the whole
     /// original type, because two modules of a program can have types of the same name.
@@ -206,7 +199,6 @@ impl Types<'_> {
         Case { name: names.reserve(pascal(&case.name)), fields }
     }
 
-    /// Builds a record with a unique type name and sanitised fields.
     fn record(&mut self, name: &str, fields: &[Named]) -> Type {
         Type::Record { record: self.names.reserve(title(name)), fields: self.members(fields, "") }
     }
@@ -239,21 +231,17 @@ fn is_key(of: &Type) -> bool {
     }
 }
 
-/// Returns whether none of an enum's variants has fields.
 pub(super) fn is_fieldless(cases: &[Case]) -> bool {
     cases.iter().all(Case::is_unit)
 }
 
-/// The names that are taken in one scope.
 pub(super) struct Names(BTreeSet<String>);
 
 impl Names {
-    /// Creates a scope in which the space-separated words of `taken` are already reserved.
     pub(super) fn new(taken: &str) -> Names {
         Names(taken.split_whitespace().map(str::to_owned).collect())
     }
 
-    /// Reserves and returns the first name, or the second if the first is taken.
     fn reserve_either(&mut self, [first, second]: [String; 2]) -> String {
         self.reserve(if self.0.contains(&first) { second } else { first })
     }
@@ -290,7 +278,6 @@ fn words(name: &str) -> Vec<String> {
     words
 }
 
-/// Converts the first letter of `word` to upper case.
 fn capital(word: String) -> String {
     word.chars().take(1).flat_map(char::to_uppercase).chain(word.chars().skip(1)).collect()
 }
@@ -354,14 +341,11 @@ pub(super) fn page_item(fields: &[Named]) -> Option<&Type> {
     }
 }
 
-/// Returns whether `field` is called `name` and has the type of a pagination cursor, which is an
-/// optional byte string.
 fn is_cursor(field: &Named, name: &str) -> bool {
     field.name == name
         && matches!(&field.of, Type::Option { option } if **option == Type::Plain(Plain::Bytes))
 }
 
-/// Formats each item with `write`, and joins the results with `separator`.
 pub(super) fn map_join<T>(
     items: impl IntoIterator<Item = T>,
     separator: &str,

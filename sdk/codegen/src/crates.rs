@@ -17,7 +17,6 @@ const LICENCES: [(&str, &[u8]); 2] = [
     ("smt-client/LICENSE-MIT", include_bytes!("../../../LICENSE-MIT")),
 ];
 
-/// This project's workspace manifest, from which the copied manifests inherit settings.
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
 /// Manifest settings that turn off tests, because the copy lacks their dependencies.
@@ -89,7 +88,6 @@ fn parse(manifest: &str) -> Table {
     manifest.parse().expect("cargo has read this manifest")
 }
 
-/// Returns the sub-table called `name`, or an empty table if there is none.
 fn table(of: &Table, name: &str) -> Table {
     of.get(name).and_then(Value::as_table).cloned().unwrap_or_default()
 }

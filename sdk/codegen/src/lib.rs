@@ -1,6 +1,5 @@
 //! Generates a typed client for a shared object, for the command `smt-node object client`. The
-//! input is the *description* of the object's program, which lists its methods, events and types
-//! with their documentation.
+//! input is the [`Description`] of the object's program.
 //!
 //! Anybody can publish a program, so a description could try to inject code into the client. The
 //! generators therefore never see the original. [`clean`] first turns every name into a valid,
@@ -39,7 +38,7 @@ pub enum Language {
 
 /// The text with which the first line of each generated client ends. The command recognises its own
 /// files by this text.
-pub const MARK: &str = "made by `smt-node object client`. Do not edit.";
+pub const NOTICE: &str = "made by `smt-node object client`. Do not edit.";
 
 /// A generated file.
 pub struct Client {
@@ -71,7 +70,7 @@ pub fn generate(language: Language, description: &Description, library: Library)
         Language::Python => module + ".py",
         Language::Rust | Language::Program => module + ".rs",
     };
-    let code = format!("{comment} The client of {}, {MARK}\n{}", program.name, write(&program));
+    let code = format!("{comment} The client of {}, {NOTICE}\n{}", program.name, write(&program));
     Client { name: program.name, file, code }
 }
 

@@ -5,7 +5,6 @@ use crate::clean::{Names, Program, is_fieldless, is_page_range, map_join, page_i
 use crate::rust::{comment, syntax};
 use smt_ledger::objects::{Case, Method, Named, Plain, Type};
 
-/// Generates the module's source.
 pub(super) fn write(Program { name, text, types, methods, .. }: &Program) -> String {
     // Two names can differ and still have the same capitals.
     let mut names = Names::new("");

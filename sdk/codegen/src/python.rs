@@ -1,21 +1,11 @@
 //! Generates the Python client of a program, which builds on the library in `sdk/python`.
 //!
-//! The input is the program's *description*, the list of its methods, events and types. `clean.rs`
-//! has already made its names valid identifiers. In a description, a *record* is a struct and a
-//! *choice* is an enum, whose variants are its *cases*. A field called `of` holds a type, and
-//! `text` holds documentation. A *payable* method is a mutator whose calls can carry money.
-//!
-//! Each generated enum has an extra variant for unknown values, so that the client keeps working
-//! when the program adds a variant.
-//!
-//! The generated code passes the library a *codec* for each type, such as `t.list(t.u32)`, which
+//! The generated code passes the library a codec for each type, such as `t.list(t.u32)`, which
 //! converts values to bytes and back. The library calls a codec a `Form`.
 
 use crate::clean::{Event, Names, Program, Rules, is_fieldless, is_page_range, map_join, snake};
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
-/// Python's naming convention, reserved names and supported types, which `clean.rs` applies to the
-/// description.
 pub(super) const RULES: Rules = Rules {
     spell: snake,
     types: "Address Answer Dict False List Literal None Set SharedObject True Tuple",
@@ -78,9 +68,8 @@ const ASYNCIO: Flavour = Flavour {
     wait: "await ",
 };
 
-/// Generates the client's source: the imports, the program's types, a blocking class and an asyncio
-/// class. The source is the same for the package and for a copy of the library, because Python
-/// imports either as `smt_client`.
+/// The source is the same for the package and for a copy of the library, because Python imports
+/// either as `smt_client`.
 pub(super) fn write(
     Program { name, text, types, methods, waiting, events, create, presence, .. }: &Program,
 ) -> String {
@@ -95,8 +84,6 @@ pub(super) fn write(
             + &map_join(events, "", |of| event(of, flavour));
         format!("\n\nclass {name}({}):\n{}", flavour.base, block(comment(text, "    ") + &members))
     };
-    // `names` has the class names that are taken, and `reserve` alters a new name until it is
-    // unique.
     let mut names =
         Names::new(&format!("{} {name} {}", RULES.types, map_join(types, " ", type_name)));
     let async_name = names.reserve(format!("Async{name}"));
@@ -104,9 +91,7 @@ pub(super) fn write(
     format!("{IMPORTS}{types}{}{}", class(name, &BLOCKING), class(&async_name, &ASYNCIO))
 }
 
-/// Generates the client's method for one getter or mutator. The generated method passes the numeric
-/// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
-/// counterpart for a mutator.
+/// Generates the client's method for one getter or mutator.
 fn method(
     Method { id, name, kind, text, arguments, returns, payable, caller_pays }: &Method,
     flavour: &Flavour,
@@ -157,7 +142,6 @@ fn constructor(
     )
 }
 
-/// Generates a list of annotated parameters, each preceded by a comma.
 fn parameters(arguments: &[Named]) -> String {
     map_join(arguments, "", |Named { name, of }| format!(", {name}: {}", type_name(of)))
 }
@@ -169,15 +153,11 @@ fn values(arguments: &[Named]) -> String {
     format!("t.tuple({codecs}), [{}]", map_join(arguments, ", ", |argument| argument.name.clone()))
 }
 
-/// Generates the property for the object's `Presence` field, which tracks the users who are online,
-/// with a value of type `of` for each.
 fn presence_field(Named { name, of }: &Named, Flavour { library, .. }: &Flavour) -> String {
     let head = format!("def {name}(self) -> {library}Presence[{}]", type_name(of));
     format!("\n    @property\n    {head}:\n        return {library}Presence(self, {})\n", codec(of))
 }
 
-/// Generates the client's method that subscribes to one of the program's events, and returns a
-/// stream of the decoded events.
 fn event(Event { name, method, text, of }: &Event, Flavour { library, .. }: &Flavour) -> String {
     let parameters = "self, start: int | None = None, failed: smt_client.Failed | None = None";
     let head = format!(
@@ -191,8 +171,7 @@ fn event(Event { name, method, text, of }: &Event, Flavour { library, .. }: &Fla
     )
 }
 
-/// Generates the declaration of a record or a choice. Other types need no declaration. `names` has
-/// the class names that are taken.
+/// Generates the declaration of a record or a choice.
 ///
 /// A record becomes a dataclass, except that the pagination type `PageRange` becomes an alias of
 /// the library's class. A choice without fields becomes a `Literal` of its variants' names.
@@ -213,7 +192,6 @@ fn declare(of: &Type, names: &mut Names) -> String {
     }
 }
 
-/// Generates a dataclass with the given fields.
 fn dataclass(name: &str, fields: &[Named]) -> String {
     let fields =
         map_join(fields, "", |field| format!("    {}: {}\n", field.name, type_name(&field.of)));
@@ -250,7 +228,6 @@ fn attributes(case: &Case) -> Vec<Named> {
     if case.is_tuple() { case.fields.iter().map(named).collect() } else { case.fields.clone() }
 }
 
-/// Returns the Python annotation for a type, such as `List[int]`.
 fn type_name(of: &Type) -> String {
     match of {
         Type::Plain(Plain::Unit) => "None".into(),
@@ -271,7 +248,6 @@ fn type_name(of: &Type) -> String {
     }
 }
 
-/// Returns the expression for the type's codec, which converts its values to bytes and back.
 fn codec(of: &Type) -> String {
     match of {
         Type::Plain(word) => format!("t.{word}"),
@@ -295,7 +271,6 @@ fn codec(of: &Type) -> String {
     }
 }
 
-/// Returns `lines` as the body of a class, or `pass` if there are no lines.
 fn block(lines: String) -> String {
     if lines.is_empty() { "    pass\n".into() } else { lines }
 }

@@ -1,20 +1,10 @@
 //! Generates the Rust client of a program, which builds on the library in `sdk/rust`.
-//!
-//! The input is the program's *description*, the list of its methods, events and types. `clean.rs`
-//! has already made its names valid identifiers. In a description, a *record* is a struct and a
-//! *choice* is an enum, whose variants are its *cases*. A field called `of` holds a type, and
-//! `text` holds documentation. A *payable* method is a mutator whose calls can carry money.
-//!
-//! Each generated enum has an extra variant for unknown values, so that the client keeps working
-//! when the program adds a variant.
 
 use crate::clean::{
     Event, Names, Program, Rules, is_fieldless, is_page_range, map_join, page_item, snake,
 };
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
-/// Rust's naming convention, reserved names and supported types, which `clean.rs` applies to the
-/// description.
 pub(super) const RULES: Rules = Rules {
     spell: snake,
     types: "Option Self String Vec",
@@ -32,15 +22,12 @@ pub(super) const RULES: Rules = Rules {
     takes_any_key: false,
 };
 
-/// The flavour of client to generate: asynchronous or blocking.
 struct Flavour {
     /// The path of the library module that this flavour uses.
     library: &'static str,
     is_async: bool,
 }
 
-/// Generates the client's source: the program's types, the async client, and a module `blocking`
-/// with the blocking client.
 pub(super) fn write(program: &Program) -> String {
     let types = map_join(&program.types, "", declare);
     let asynchronous = client(program, &Flavour { library: "smt_client", is_async: true });
@@ -62,8 +49,6 @@ pub mod blocking {{
     )
 }
 
-/// Generates the client's struct with all its methods, in one flavour. The struct wraps the
-/// library's untyped `SharedObject`.
 fn client(
     Program { name, text, methods, waiting, events, create, presence, .. }: &Program,
     flavour: &Flavour,
@@ -118,9 +103,7 @@ impl {name} {{
     )
 }
 
-/// Generates the client's method for one getter or mutator. The generated method passes the numeric
-/// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
-/// counterpart for a mutator.
+/// Generates the client's method for one getter or mutator.
 fn method(
     Method { id, name, kind, text, arguments, returns, payable, caller_pays }: &Method,
     flavour: &Flavour,
@@ -175,15 +158,11 @@ fn parameters_and_values(arguments: &[Named]) -> (String, String) {
     (parameters, values.join(", "))
 }
 
-/// Generates the accessor for the object's `Presence` field, which tracks the users who are online,
-/// with a value of type `of` for each.
 fn presence_field(Named { name, of }: &Named, Flavour { library, .. }: &Flavour) -> String {
     let head = format!("pub fn {name}(&self) -> {library}::Presence<{}>", type_name(of));
     format!("\n    {head} {{\n        {library}::Presence::new(&self.object)\n    }}\n")
 }
 
-/// Generates the client's method that subscribes to one of the program's events, and returns a
-/// stream of the decoded events.
 fn event(Event { name, method, text, of }: &Event, flavour: &Flavour) -> String {
     let (function, stream, wait) =
         if flavour.is_async { ("async fn", "Watch", ".await") } else { ("fn", "Iter", "") };
@@ -199,7 +178,7 @@ fn event(Event { name, method, text, of }: &Event, flavour: &Flavour) -> String 
 }
 
 /// Generates the declaration of a record or a choice, inside the library's `data!` macro, which
-/// implements its encoding. Other types need no declaration.
+/// implements its encoding.
 ///
 /// The pagination types `PageRange` and `Page` become aliases of the library's types, so that the
 /// library can page through the program's results.
@@ -224,7 +203,6 @@ fn declare(of: &Type) -> String {
             let known = map_join(cases.iter().enumerate(), "", |(place, case)| {
                 format!("        {} = {place},\n", variant(case))
             });
-            // Name the extra variant `Unknown`. `reserve` adds a suffix if a case has that name.
             let unknown = Names::new(&map_join(cases, " ", |case| case.name.clone()))
                 .reserve("Unknown".into());
             let word = if is_fieldless(cases) {
@@ -254,7 +232,6 @@ fn variant(case: &Case) -> String {
     }
 }
 
-/// Returns the syntax for a type in a client.
 fn type_name(of: &Type) -> String {
     syntax(of, |leaf| match leaf {
         Type::Bytes { bytes } => format!("smt_client::ByteArray<{bytes}>"),

@@ -1,23 +1,13 @@
 //! Generates the TypeScript client of a program, which builds on the package `smt-client` in
 //! `sdk/typescript`, or on a copy of that package.
 //!
-//! The input is the program's *description*, the list of its methods, events and types. `clean.rs`
-//! has already made its names valid identifiers. In a description, a *record* is a struct and a
-//! *choice* is an enum, whose variants are its *cases*. A field called `of` holds a type, and
-//! `text` holds documentation. A *payable* method is a mutator whose calls can carry money.
-//!
-//! Each generated enum has an extra variant for unknown values, so that the client keeps working
-//! when the program adds a variant.
-//!
-//! The generated code passes the library a *codec* for each type, such as `t.list(t.u32)`, which
+//! The generated code passes the library a codec for each type, such as `t.list(t.u32)`, which
 //! converts values to bytes and back. The library calls a codec a `Form`.
 
 use crate::clean::{Event, Program, Rules, camel, is_fieldless, map_join};
 use crate::library::Library;
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
-/// TypeScript's naming convention, reserved names and supported types, which `clean.rs` applies to
-/// the description.
 pub(super) const RULES: Rules = Rules {
     spell: camel,
     types: "Address Answer Array CallOptions Connection CreateOptions Map Object ObjectEvent \
@@ -36,8 +26,6 @@ pub(super) const RULES: Rules = Rules {
     takes_any_key: true,
 };
 
-/// Generates the client's source: the imports, the program's types, and a class with a member for
-/// each of the program's methods and events.
 pub(super) fn write(
     Program { name, text, types, methods, waiting, events, create, presence, library }: &Program,
 ) -> String {
@@ -80,9 +68,7 @@ pub(super) fn write(
     )
 }
 
-/// Generates the client's method for one getter or mutator. The generated method passes the numeric
-/// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
-/// counterpart for a mutator.
+/// Generates the client's method for one getter or mutator.
 fn method_code(method: &Method, waits: bool) -> String {
     let Method { id, name, kind, arguments, returns, payable, caller_pays, .. } = method;
     let defaults = [(*caller_pays, "ownGas: true, "), (waits, "waitForMessages: true, ")];
@@ -135,14 +121,10 @@ fn values(arguments: &[Named]) -> String {
     format!("t.tuple({codecs}), [{}]", map_join(arguments, ", ", |argument| argument.name.clone()))
 }
 
-/// Generates the property for the object's `Presence` field, which tracks the users who are online,
-/// with a value of type `of` for each.
 fn presence_field(Named { name, of }: &Named) -> String {
     format!("  readonly {name}: Presence<{}> = new Presence(this, {});\n", type_name(of), codec(of))
 }
 
-/// Generates the client's method that subscribes to one of the program's events, and returns a
-/// stream of the decoded events.
 fn event_code(Event { name, method, of, .. }: &Event) -> String {
     format!(
         "  {method}(from?: bigint): Stream<ObjectEvent<{}>> {{\n    return \
@@ -153,7 +135,7 @@ fn event_code(Event { name, method, of, .. }: &Event) -> String {
 }
 
 /// Generates the declaration of a record or a choice, and a function of the same name that returns
-/// its codec. Other types need no declaration.
+/// its codec.
 ///
 /// A record becomes an interface. A choice becomes a union of strings if no variant has fields, and
 /// otherwise a tagged union.
@@ -203,7 +185,6 @@ fn fields(case: &Case, write: fn(&Type) -> String) -> String {
     }
 }
 
-/// Returns the TypeScript syntax for a type, such as `Array<number>`.
 fn type_name(of: &Type) -> String {
     match of {
         Type::Plain(Plain::Unit) => "void".into(),
@@ -224,7 +205,6 @@ fn type_name(of: &Type) -> String {
     }
 }
 
-/// Returns the expression for the type's codec, which converts its values to bytes and back.
 fn codec(of: &Type) -> String {
     match of {
         Type::Plain(word) => format!("t.{word}"),

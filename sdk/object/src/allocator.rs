@@ -29,7 +29,6 @@ static ALLOCATOR: Allocator = Allocator { free: Cell::new(0) };
 // SAFETY: a new block starts at or after `free`, and no live block extends beyond `free`, so blocks
 // never overlap. `take_until` ensures that the memory is large enough for them.
 unsafe impl GlobalAlloc for Allocator {
-    /// Allocates a block at the first free address that has the required alignment.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let free =
             if self.free.get() == 0 { &raw const __heap_base as usize } else { self.free.get() };

@@ -1,8 +1,6 @@
 //! The return types of a program's methods.
 //!
-//! A method either returns an *answer*, which is any value that can be encoded (`Data`), or rejects
-//! the call with a *refusal*. The code that `#[shared_object]` generates uses the traits here to
-//! check a method's return type and to encode its result.
+//! A method either returns an [`Answer`], or rejects the call with a [`Refusal`].
 
 use core::fmt::Display;
 
@@ -31,7 +29,6 @@ impl Refusal {
 }
 
 impl From<Malformed> for Refusal {
-    /// Creates the refusal for a call whose arguments cannot be decoded.
     fn from(_: Malformed) -> Self {
         Refusal::new("invalid_arguments", "the arguments do not have the types of the method")
     }

@@ -1,5 +1,4 @@
-//! Encodes and decodes a program's arguments, answers and stored values. Implementations of the
-//! trait `Data` are built on the `Writer` and the `Reader` here.
+//! Encodes and decodes a program's arguments, answers and stored values.
 //!
 //! The format is a subset of CBOR (RFC 8949) in which each value has exactly one encoding. Lengths
 //! are definite and use the shortest form, floats take 8 bytes, and there are no tags.
@@ -16,7 +15,7 @@
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Malformed;
 
-/// The major type of an unsigned integer. A major type is the first three bits of a value.
+/// The major type of an unsigned integer.
 pub const UNSIGNED: u8 = 0;
 /// The major type of a negative integer n, which is written as −1 − n.
 pub const NEGATIVE: u8 = 1;
@@ -87,7 +86,6 @@ impl Writer {
         }
     }
 
-    /// Reserves capacity for `more` bytes. This is the rare case of `put`.
     #[inline(never)]
     fn grow(&mut self, more: usize) {
         self.0.reserve(more);
@@ -144,7 +142,6 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// Consumes the next `LEN` bytes, where the length is known at compile time.
     #[inline(always)]
     pub(crate) fn chunk<const LEN: usize>(&mut self) -> Result<&'a [u8; LEN], Malformed> {
         let (taken, rest) = self.0.split_first_chunk().ok_or(Malformed)?;

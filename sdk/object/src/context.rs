@@ -1,6 +1,5 @@
 //! Gives a program information about the current call, such as its caller and its time. The
-//! information comes from the *host*, the node that runs the program, and is the same on every
-//! replica.
+//! information is the same on every replica.
 
 use crate::data::{Address, Data};
 use crate::host;
@@ -63,8 +62,8 @@ pub fn program() -> [u8; 32] {
 /// In a getter that a client calls, because only an operation has a seed.
 pub fn seed() -> [u8; 32] {
     let seed = host::seed();
-    // `scratch` holds the SDK's variables for this call. The host returns zeros if there is no
-    // seed. A getter that another object calls during an operation does have one.
+    // The host returns zeros if there is no seed. A getter that another object calls during an
+    // operation does have one.
     let is_missing = host::scratch(|scratch| scratch.is_getter) && seed == [0; 32];
     assert!(!is_missing, "a getter has no seed: draw random numbers in a mutator, and store them");
     seed

@@ -1,5 +1,5 @@
-//! Defines the trait `Data` for the types that a program can use as arguments, answers (return
-//! values) and stored values. All of them are encoded as CBOR by [`crate::cbor`].
+//! Defines the trait [`Data`] for the types that a program can use as arguments, answers and stored
+//! values. All of them are encoded as CBOR by [`crate::cbor`].
 
 mod containers;
 mod numbers;
@@ -111,8 +111,7 @@ fn write_array<'a, T: Data + 'a>(items: impl ExactSizeIterator<Item = &'a T>, to
     items.for_each(|item| item.write(to));
 }
 
-/// Reads a CBOR array. The length that the input claims is untrusted, so the initial allocation is
-/// capped.
+/// The length that the input claims is untrusted, so the initial allocation is capped.
 fn read_array<T: Data>(from: &mut Reader) -> Result<Vec<T>, Malformed> {
     let len = from.array()?;
     let mut items = Vec::with_capacity(len.min(from.0.len()).min(RESERVED_ITEMS_MAX));

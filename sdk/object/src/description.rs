@@ -1,4 +1,4 @@
-//! Builds a program's *description*: a JSON document that lists its state, methods and events with
+//! Builds a program's description: a JSON document that lists its state, methods and events with
 //! their types. The node reads it, and typed clients are generated from it.
 //!
 //! The SDK's macros describe the program with constants of the types below, and `json` converts
@@ -54,7 +54,6 @@ impl Type {
         )
     }
 
-    /// Returns whether a value of this type can be encoded as CBOR's null.
     pub(crate) const fn can_be_null(&self) -> bool {
         match self {
             Type::Option(_) => true,
@@ -260,7 +259,6 @@ impl Text {
         self.len += 1;
     }
 
-    /// Appends `text` without quoting or escaping it.
     const fn raw(&mut self, text: &str) {
         let mut index = 0;
         while index < text.len() {
@@ -287,7 +285,6 @@ impl Text {
         self.push(b'"');
     }
 
-    /// Appends `number` in decimal.
     const fn number(&mut self, number: u32) {
         if number >= 10 {
             self.number(number / 10);
@@ -340,7 +337,6 @@ impl Text {
         }
     }
 
-    /// Appends the JSON object for an index of a table.
     const fn index(&mut self, index: &Index) {
         self.raw("{\"name\":");
         self.quoted(index.name);
@@ -351,7 +347,6 @@ impl Text {
         self.raw(if index.is_unique { ",\"unique\":true}" } else { ",\"unique\":false}" });
     }
 
-    /// Appends the JSON object for a method.
     const fn method(&mut self, method: &Method) {
         self.raw("{\"id\":");
         self.number(method.id);
@@ -370,7 +365,6 @@ impl Text {
         self.raw("}");
     }
 
-    /// Appends a JSON object with a `name` and a `type`.
     const fn named(&mut self, named: &Named) {
         self.raw("{\"name\":");
         self.quoted(named.name);

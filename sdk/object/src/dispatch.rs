@@ -2,8 +2,8 @@
 //! and programs do not use it directly.
 //!
 //! At compile time, `collect` builds a table of the object's methods, and `describe` builds the
-//! program's *description*, the JSON that lists its fields and methods. At run time, the node calls
-//! the function that `export!` defines, which looks the method up by its id and runs it.
+//! program's [description]. At run time, the node calls the function that `export!` defines, which
+//! looks the method up by its id and runs it.
 //!
 //! The following examples test that mistakes are caught at compile time. Two `impl` blocks cannot
 //! use the same method id:
@@ -169,7 +169,6 @@ pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Met
     all
 }
 
-/// Aborts the compilation if `method` and one of `others` have the same id, or are both receivers.
 const fn check_conflicts(method: &Method, mut others: &[Method]) {
     while let [other, rest @ ..] = others {
         if method.id == other.id {
@@ -188,7 +187,6 @@ const fn check_conflicts(method: &Method, mut others: &[Method]) {
     }
 }
 
-/// Returns the name of the object's `Presence` field, if it has one.
 pub(crate) const fn presence_field(mut fields: &[Field]) -> Option<&'static str> {
     let mut found = None;
     while let [field, rest @ ..] = fields {
@@ -248,7 +246,6 @@ pub(crate) fn handle<T: Object>(method: u32, arguments: &[u8]) -> Result<Vec<u8>
     }
 }
 
-/// Returns whether any of the fields is a table with an index.
 const fn has_indexes(fields: &[Field]) -> bool {
     let [field, rest @ ..] = fields else { return false };
     matches!(&field.kind, Kind::Table(keys, _) if !keys.indexes.is_empty()) || has_indexes(rest)
@@ -271,7 +268,6 @@ fn fill_index<T: State>(arguments: &[u8]) -> Result<Vec<u8>> {
 pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
     #[cfg(not(target_arch = "wasm32"))]
     if host::machine::nest(1) == Some(1) {
-        // Abort the call if it carries money although the method accepts none.
         host::machine::check_payable(_is_payable);
         let mut arguments = Writer::default();
         _write(&mut arguments);

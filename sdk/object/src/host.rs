@@ -1,6 +1,6 @@
-//! The host functions, through which the rest of the SDK reaches the node that runs the program
-//! (the *host*). In a WebAssembly module they are imports from the namespace `smt`. In unit tests
-//! they are stand-ins that work on a shard in memory.
+//! The host functions, through which the rest of the SDK reaches the node that runs the program. In
+//! a WebAssembly module they are imports from the namespace `smt`. In unit tests they are stand-ins
+//! that work on a shard in memory.
 //!
 //! Unit tests run as native code, so that they can use closures, compile quickly and work in a
 //! debugger. The host's rules are therefore implemented twice, in the ledger and in the stand-ins.

@@ -1,6 +1,6 @@
 //! Defines `Presence`, a field with which an object tracks which users are online.
 //!
-//! Each connection of a user is a *session* with a lease, which its client renews. A session ends
+//! Each connection of a user is a session with a lease, which its client renews. A session ends
 //! when the client leaves or the lease runs out. A single scheduled call, the *sweep*, expires the
 //! leases of all users, so the number of users does not count against the limit of scheduled calls.
 //!
@@ -91,8 +91,7 @@ impl<T: Data> Presence<T> {
         let mut after = prefix.clone();
         core::iter::from_fn(move || {
             let value;
-            // Read the first entry with this prefix after the previous key. Each key ends with the
-            // user's address.
+            // Each key ends with the user's address.
             (after, value) = host::next(&prefix, &after)?;
             Some((Address(*after.last_chunk()?), expect_decoded(T::from_bytes(&value))))
         })

@@ -119,15 +119,14 @@ fn up_to(last: u64) -> u64 {
 fn next_u64() -> u64 {
     #[cfg(not(target_arch = "wasm32"))]
     host::charge(host::limits::RANDOM_FUEL);
-    // `scratch` holds the SDK's variables for the duration of one call.
     let mut generator =
         host::scratch(|scratch| scratch.generator.take()).unwrap_or_else(new_generator);
     generator.write(&[0; 8]);
     host::scratch(|scratch| scratch.generator.insert(generator).finish())
 }
 
-/// Creates the hasher for this call. The first half of the seed is its key. The second half and the
-/// object's address begin the hashed message.
+/// The first half of the seed is the hasher's key. The second half and the object's address begin
+/// the hashed message.
 #[cold]
 fn new_generator() -> Generator {
     let seed = seed();

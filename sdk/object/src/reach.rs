@@ -3,14 +3,11 @@
 //!
 //! If the mutator returns an error or panics, none of these actions takes effect.
 //!
-//! A *family* is a group of objects that always share a shard, and so can call each other directly.
-//! Any other object is reached by a *message*, which is a call that runs later. The message's
-//! outcome returns to the sender as a *reply*: either the method's answer or its error, a
-//! *refusal*.
+//! The objects of one family always share a shard, and so can call each other directly. Any other
+//! object is reached by a message, which is a call that runs later. The message's outcome returns
+//! to the sender as a reply: either the method's answer or its [`Refusal`].
 //!
 //! Methods are named by their [handles](crate::handle), such as `Token::TRANSFER`.
-//!
-//! Amounts are in *base units*, the smallest unit of the network's money.
 
 use core::marker::PhantomData;
 
@@ -74,7 +71,6 @@ impl<Answer> Sent<Answer> {
     /// Counts one more payment or message of this call. `gas` and `then` check the count, because
     /// the node applies them to whatever was sent last.
     fn next() -> Self {
-        // `scratch` holds the SDK's variables for the duration of one call.
         host::scratch(|scratch| {
             scratch.sent += 1;
             Sent { number: scratch.sent, reply_gas: 0, answer: PhantomData }

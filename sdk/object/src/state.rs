@@ -1,14 +1,13 @@
-//! The types that the fields of a shared object can have, and how they are loaded from and stored
-//! at the *host*, the node that runs the program.
+//! The types that the fields of a shared object can have, and how they are loaded and stored.
 //!
-//! - A *plain* field is an ordinary value such as a `u32`. It is read before each call and written
+//! - A plain field is an ordinary value such as a `u32`. It is read before each call and written
 //!   back if it has changed, so it suits small values.
 //! - [`Value`], [`List`] and [tables](crate::table) read and write only what a method touches.
 //! - An [`Event`] stores nothing.
 //!
-//! An object's state consists of key-value *entries*. A field's entry has the field's name and a
-//! zero byte as its key. For a list, that entry holds the length, and each item's key continues
-//! with the item's index in CBOR.
+//! An object's state consists of key-value entries. A field's entry has the field's name and a zero
+//! byte as its key. For a list, that entry holds the length, and each item's key continues with the
+//! item's index in CBOR.
 
 use core::marker::PhantomData;
 
@@ -28,7 +27,7 @@ pub trait State: Sized {
     const NAME: &'static str;
     /// The struct's doc comment.
     const TEXT: &'static str;
-    /// The fields, for the program's description (the JSON that lists its state and methods).
+    /// The fields, for the program's [description](crate::description).
     const FIELDS: &'static [Field];
 
     /// Builds the object at the start of a call. Only the plain fields are read, and their bytes
@@ -87,7 +86,6 @@ impl<T: Data + Default> Stored for T {
     fn load(name: &'static str) -> Self {
         read(&key(name, &[])).unwrap_or_default()
     }
-    /// Reads the field and records its bytes. A field that was never written has its default value.
     fn load_noting(name: &'static str, loaded: &mut Loaded) -> Self {
         let bytes = host::read(&key(name, &[]));
         let value = bytes.as_ref().map(|bytes| expect_decoded(T::from_bytes(bytes)));
@@ -289,7 +287,6 @@ pub(crate) fn write<T: Data>(key: &[u8], value: &T) {
     write_bytes(key, &value.to_bytes());
 }
 
-/// Writes an entry. If the value is too large, panics with a message that names the field.
 fn write_bytes(key: &[u8], bytes: &[u8]) {
     assert!(
         bytes.len() <= VALUE_BYTES_MAX,

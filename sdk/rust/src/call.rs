@@ -1,7 +1,6 @@
 //! Signs and sends operations, the calls that change a shared object.
 //!
-//! Each call has a seq in a *lane*, which is a sequence of one caller's calls that the shard runs
-//! in order, each seq at most once.
+//! Each call has a seq in a [`Lane`], and the shard runs each seq at most once.
 //!
 //! - A call with a request id has a lane of its own, which follows from the id. So it runs at most
 //!   once however often it is signed, and its outcome comes from a quorum's verdict.
@@ -58,7 +57,6 @@ pub struct Outcome {
     pub answer: Vec<u8>,
 }
 
-/// What a call asks for.
 #[derive(Clone, Copy)]
 pub(crate) struct Terms<'a> {
     pub(crate) object: Address,
@@ -125,7 +123,6 @@ impl Connection {
         terms: Terms<'_>,
     ) -> Result<(SignedOperation, Lane)> {
         let (start, network) = (Instant::now(), self.network().await?);
-        // Fail if the address has another network's prefix.
         terms.object.within(network.prefix())?;
         let lane = match last.filter(Lane::is_recent) {
             Some(lane) => lane,
@@ -137,7 +134,6 @@ impl Connection {
         Ok((signed, Lane { next: lane.next + 1, ..lane }))
     }
 
-    /// Signs a call with the given lane, seq and expiry.
     async fn sign(
         &self,
         network: &Network,
@@ -185,7 +181,6 @@ impl Connection {
         Ok(Lane { number: u64::from_le_bytes(random()), next: 0, ahead_us, opened_at_us })
     }
 
-    /// Resends a call without a request id until an endpoint reports its outcome.
     async fn send(&self, signed: &SignedOperation, deadline: Instant) -> Result<Outcome> {
         let (params, id) = (params(signed), signed.operation.id().0);
         let mut attempts = Attempts::new(self, deadline);

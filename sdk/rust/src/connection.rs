@@ -1,14 +1,15 @@
-//! A client's connection to a network, with retries and failover between *endpoints*, the nodes
-//! whose JSON-RPC URLs the user has listed.
+//! A client's connection to a network, with retries and failover between the endpoints that the
+//! user has listed.
 //!
-//! A connection uses one WebSocket at a time, its *link*. [`Connection::call`] makes one attempt on
-//! it. [`Connection::repeat`] retries until a deadline, and fails over to the next endpoint after
-//! an error that another endpoint might not return. Once the genesis is known, only endpoints that
-//! report that genesis are used.
+//! A connection has a WebSocket to one [`Endpoint`] at a time. [`Connection::call`] makes one
+//! attempt on it. [`Connection::repeat`] retries until a deadline, and fails over to the next
+//! endpoint after an error that another endpoint might not return. Once the genesis is known, only
+//! endpoints that report that genesis are used.
 //!
 //! Many concurrent requests can hit the same failure, but should cause only one failover. So the
-//! connection counts its failovers, and this count is called the *turn*. A request reads the turn
-//! before an attempt. After a failure, the request fails over only if the turn is still the same.
+//! connection counts its failovers, and this count is called its *generation*. A request reads the
+//! generation before an attempt. After a failure, the request fails over only if the generation is
+//! still the same.
 
 mod attempts;
 mod builder;
@@ -36,13 +37,10 @@ use std::time::Duration;
 use tokio::sync::{OnceCell, watch};
 use tokio::time::{self, Instant};
 
-/// The default timeout.
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest timeout. A longer one could overflow the clock.
 pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3_600);
-/// The initial backoff between attempts, in milliseconds.
 const PAUSE_MS_MIN: u64 = 50;
-/// The maximum pause between attempts, in milliseconds.
 const PAUSE_MS_MAX: u64 = 2_000;
 /// An endpoint that stays busy is left when the backoff has grown to this many milliseconds.
 const BUSY_PAUSE_MS: u64 = 16 * PAUSE_MS_MIN;
@@ -73,8 +71,7 @@ pub struct Connection {
     timeout: Option<Duration>,
     /// The signer that logs in when a request needs a login.
     reader: Option<Checked>,
-    /// If set, new objects join the family of this address. A family is a group of objects that can
-    /// call each other directly.
+    /// If set, new objects join the family of this address.
     pub(crate) near: Option<Address>,
     /// Whose gas pays for calls of objects other than the registry.
     pub(crate) payer: Payer,
@@ -83,11 +80,8 @@ pub struct Connection {
 /// The state that all clones of a connection share.
 struct Inner {
     endpoints: Vec<EndpointUrl>,
-    /// The genesis hash that the user has configured.
     genesis: Option<Digest>,
-    /// The genesis file, if the user has supplied it.
     genesis_file: Option<Vec<u8>>,
-    /// Unfinished downloads of the genesis file.
     downloads: download::Downloads,
     network: OnceCell<Network>,
     route: Mutex<Route>,
@@ -105,22 +99,21 @@ struct Inner {
 /// many microseconds it was behind.
 pub(crate) type ClockLags = Mutex<BTreeMap<ShardAddress, (Instant, u64)>>;
 
-/// The current link and the state of failover.
+/// The current endpoint and the state of failover.
 #[derive(Default)]
 struct Route {
-    link: Option<Arc<Link>>,
+    endpoint: Option<Arc<Endpoint>>,
     /// The index of the endpoint to try next.
     next: usize,
-    /// The number of failovers so far. Callers that hit the same failure have the same turn, so
-    /// only the first of them fails over.
-    turn: u64,
+    /// The number of failovers so far.
+    generation: u64,
     /// The genesis hash that the most recent endpoint reported.
     claimed: Option<Digest>,
     switches: Switches,
 }
 
-/// A socket, and what its endpoint claims about its network.
-pub(crate) struct Link {
+/// An endpoint with an open socket, and what it claims about its network.
+pub(crate) struct Endpoint {
     pub(crate) socket: Socket,
     /// The host name. It is taken from the URL, because the endpoint cannot be trusted to report
     /// it.
@@ -206,8 +199,8 @@ impl Connection {
     /// signed something.
     pub fn close(&self) {
         self.inner.is_closed.send_replace(true);
-        if let Some(link) = lock(&self.inner.route).link.take() {
-            link.socket.close(&closed());
+        if let Some(endpoint) = lock(&self.inner.route).endpoint.take() {
+            endpoint.socket.close(&closed());
         }
     }
 
@@ -241,14 +234,15 @@ impl Connection {
         if self.expected_genesis().is_some() {
             return Ok(self.network().await?.prefix());
         }
-        self.repeat(self.deadline(DEFAULT_TIMEOUT), || async { Ok(self.link().await?.prefix) })
+        self.repeat(self.deadline(DEFAULT_TIMEOUT), || async { Ok(self.endpoint().await?.prefix) })
             .await
     }
 
     /// Makes one attempt at one JSON-RPC call, and returns its result.
     pub async fn call(&self, method: &str, params: &Value) -> Result<Value> {
-        let send =
-            |link: Arc<Link>, login| async move { link.socket.call(method, params, login).await };
+        let send = |endpoint: Arc<Endpoint>, login| async move {
+            endpoint.socket.call(method, params, login).await
+        };
         // If the user has set no timeout, only the socket's own timeouts apply. With `false`,
         // `logged_in` signs a login only if the endpoint asks for one, and then sends the call
         // again.
@@ -291,10 +285,10 @@ impl Connection {
         let (mut retry, mut cause) = (Retry::default(), None);
         let attempts = async {
             loop {
-                let turn = self.turn();
+                let generation = self.generation();
                 match attempt().await {
                     Err(error) if error.retryable => {
-                        retry.after(self, turn, cause.insert(error)).await
+                        retry.after(self, generation, cause.insert(error)).await
                     }
                     definite => return Ok(definite),
                 }
@@ -364,7 +358,6 @@ impl Connection {
         &self.inner.objects
     }
 
-    /// Returns the lock with which the payments of `payer` take turns.
     pub(crate) fn queue(&self, payer: Address) -> Arc<tokio::sync::Mutex<()>> {
         let mut queues = lock(&self.inner.queues);
         queues.retain(|_, queue| queue.strong_count() > 0);
@@ -381,20 +374,20 @@ impl Connection {
         self.reader.as_ref()
     }
 
-    pub(crate) fn turn(&self) -> u64 {
-        lock(&self.inner.route).turn
+    pub(crate) fn generation(&self) -> u64 {
+        lock(&self.inner.route).generation
     }
 
-    /// Returns the open link, or opens one to the next endpoint that answers and has the right
+    /// Returns the current endpoint, or connects to the next one that answers and has the right
     /// genesis. Each endpoint is tried once. If all fail, the error lists their failures, and is
     /// retryable unless they all belong to another network.
-    pub(crate) async fn link(&self) -> Result<Arc<Link>> {
-        if let Some(link) = self.current_link() {
-            return Ok(link);
+    pub(crate) async fn endpoint(&self) -> Result<Arc<Endpoint>> {
+        if let Some(endpoint) = self.current_endpoint() {
+            return Ok(endpoint);
         }
         let _opening = self.inner.opening.lock().await;
-        if let Some(link) = self.current_link() {
-            return Ok(link);
+        if let Some(endpoint) = self.current_endpoint() {
+            return Ok(endpoint);
         }
         let (mut failures, mut spare) = (Vec::new(), SWITCHES_MAX);
         while failures.len() < self.endpoint_count() {
@@ -402,7 +395,7 @@ impl Connection {
             let switches =
                 (self.endpoint_count() > 1).then(|| lock(&self.inner.route).switches.clone());
             match Box::pin(self.open(index, url, switches)).await {
-                Ok(link) => return self.install_link(link),
+                Ok(endpoint) => return self.install_endpoint(endpoint),
                 // Start over, so that a slow endpoint gets its full time if no other one answers.
                 Err(error) if is_late(&error) && spare > 0 => {
                     spare -= 1;
@@ -429,13 +422,13 @@ impl Connection {
         })
     }
 
-    /// Returns the current link, unless its socket has closed or it has the wrong genesis. The
-    /// expected genesis can become known after the link was opened.
-    fn current_link(&self) -> Option<Arc<Link>> {
+    /// Returns the current endpoint, unless its socket has closed or it has the wrong genesis. The
+    /// expected genesis can become known after the socket was opened.
+    fn current_endpoint(&self) -> Option<Arc<Endpoint>> {
         lock(&self.inner.route)
-            .link
+            .endpoint
             .clone()
-            .filter(|link| link.socket.is_open() && self.accepts_genesis(link.genesis))
+            .filter(|endpoint| endpoint.socket.is_open() && self.accepts_genesis(endpoint.genesis))
     }
 
     /// Returns the endpoint to try, and advances the index to the next endpoint. The index advances
@@ -455,10 +448,9 @@ impl Connection {
         index: usize,
         url: &EndpointUrl,
         switches: Option<Switches>,
-    ) -> Result<Link> {
+    ) -> Result<Endpoint> {
         let socket = Socket::open(url, switches).await?;
         let no_params = json!({});
-        // `within_rate_limit` retries for up to five seconds if the rate limit refuses the call.
         let info =
             round::within_rate_limit(|| socket.call("smt_nodeInfo", &no_params, None)).await?;
         let major = info["api_version"].as_str().and_then(|text| text.split('.').next());
@@ -481,38 +473,42 @@ impl Connection {
         let prefix = Prefix::parse(&field::<String>(&info, "address_prefix")?);
         let (host, logins) = (url.host().to_ascii_lowercase(), Mutex::default());
         let prefix = prefix.ok_or_else(|| unreadable("address_prefix"))?;
-        Ok(Link { socket, host, logins, index, info, url: url.to_string(), genesis, prefix })
+        Ok(Endpoint { socket, host, logins, index, info, url: url.to_string(), genesis, prefix })
     }
 
-    /// Makes `link` the current link, unless the connection has been closed meanwhile.
+    /// Makes `endpoint` the current one, unless the connection has been closed meanwhile.
     ///
     /// A connection without an expected genesis can fail over to a different network. The ordinals
     /// seen so far mean nothing there, so they are forgotten.
-    fn install_link(&self, link: Link) -> Result<Arc<Link>> {
+    fn install_endpoint(&self, endpoint: Endpoint) -> Result<Arc<Endpoint>> {
         let mut route = lock(&self.inner.route);
         if self.is_closed() {
             return Err(closed());
         }
-        if route.claimed.replace(link.genesis).is_some_and(|earlier| earlier != link.genesis) {
+        if route
+            .claimed
+            .replace(endpoint.genesis)
+            .is_some_and(|earlier| earlier != endpoint.genesis)
+        {
             self.inner.objects.forget_ordinals();
         }
-        Ok(route.link.insert(Arc::new(link)).clone())
+        Ok(route.endpoint.insert(Arc::new(endpoint)).clone())
     }
 
-    /// Drops the current link, so that the next call connects to the next endpoint. Does nothing if
-    /// another caller has already failed over since `turn`. The old socket closes once its calls
-    /// have their replies, and its watches then move to the new socket.
-    fn drop_link(&self, turn: u64) {
+    /// Drops the current endpoint, so that the next call connects to the next one. Does nothing if
+    /// another caller has already failed over since `generation`. The old socket closes once its
+    /// calls have their replies, and its watches then move to the new socket.
+    fn drop_endpoint(&self, generation: u64) {
         let mut route = lock(&self.inner.route);
-        if route.turn == turn {
-            (route.link, route.turn) = (None, turn + 1);
+        if route.generation == generation {
+            (route.endpoint, route.generation) = (None, generation + 1);
         }
     }
 
-    /// Fails over from the endpoint that was in use at `turn`, unless it is the only one.
-    pub(crate) fn fail_over(&self, turn: u64) {
+    /// Fails over from the endpoint that was in use in `generation`, unless it is the only one.
+    pub(crate) fn fail_over(&self, generation: u64) {
         if self.endpoint_count() > 1 {
-            self.drop_link(turn);
+            self.drop_endpoint(generation);
         }
     }
 
@@ -549,11 +545,11 @@ impl Connection {
     /// endpoint has reported. Uses the user's copy of the file if there is one. Without such a
     /// copy, a short file comes with the first reply, and a long file is downloaded in parts.
     async fn download_network(&self) -> Result<Network> {
-        let link = self.link().await?;
+        let endpoint = self.endpoint().await?;
         // Report any error as `bad_reply`, so that the endpoint cannot choose the error's kind.
         // `Wallet::pay` passes this error on to the user. A dishonest endpoint could otherwise
         // return the kind `paid`, and the user would believe that the payment was made.
-        let socket = &link.socket;
+        let socket = &endpoint.socket;
         let ask = |params: Value| async move {
             let reply = socket.call("smt_getGenesis", &params, None).await;
             reply.map_err(|error| {
@@ -564,13 +560,16 @@ impl Connection {
         let length =
             field::<usize>(&reply, "file_bytes").ok().filter(|length| *length <= MAX_GENESIS_BYTES);
         Ok(match (&self.inner.genesis_file, length.filter(|_| reply["file"].is_null())) {
-            (Some(file), _) => Network::from_file(file, &reply, Some(link.genesis))?,
+            (Some(file), _) => Network::from_file(file, &reply, Some(endpoint.genesis))?,
             (None, Some(length)) => {
-                let file =
-                    self.inner.downloads.finish(&link.url, link.genesis, length, ask).await?;
-                Network::from_file(&file, &reply, Some(link.genesis))?
+                let file = self
+                    .inner
+                    .downloads
+                    .finish(&endpoint.url, endpoint.genesis, length, ask)
+                    .await?;
+                Network::from_file(&file, &reply, Some(endpoint.genesis))?
             }
-            (None, None) => Network::from_reply(&reply, Some(link.genesis))?,
+            (None, None) => Network::from_reply(&reply, Some(endpoint.genesis))?,
         })
     }
 }
@@ -594,19 +593,19 @@ pub(crate) struct Retry {
 
 impl Retry {
     /// Handles a failed attempt. If another endpoint might not return this error, it fails over
-    /// from the endpoint that was in use at `turn`. It then sleeps for the time that the endpoint
-    /// asked for, or else for an exponential backoff with jitter, but never for longer than
-    /// `PAUSE_MS_MAX`. After a failover, that limit is divided among the endpoints, so that a round
-    /// of them takes no longer than the pause at a single one.
-    pub(crate) async fn after(&mut self, connection: &Connection, turn: u64, error: &Error) {
+    /// from the endpoint that was in use in `generation`. It then sleeps for the time that the
+    /// endpoint asked for, or else for an exponential backoff with jitter, but never for longer
+    /// than `PAUSE_MS_MAX`. After a failover, that limit is divided among the endpoints, so that a
+    /// round of them takes no longer than the pause at a single one.
+    pub(crate) async fn after(&mut self, connection: &Connection, generation: u64, error: &Error) {
         if error.is(FAILOVER_KINDS) {
-            connection.drop_link(turn);
+            connection.drop_endpoint(generation);
         }
         self.pause_ms = (2 * self.pause_ms).clamp(PAUSE_MS_MIN, PAUSE_MS_MAX);
         if self.pause_ms >= BUSY_PAUSE_MS && error.is(&["expired", "overloaded"]) {
-            connection.fail_over(turn);
+            connection.fail_over(generation);
         }
-        let has_moved = is_late(error) || connection.turn() != turn;
+        let has_moved = is_late(error) || connection.generation() != generation;
         let parts = if has_moved { connection.endpoint_count() as u64 } else { 1 };
         let limit_ms = PAUSE_MS_MAX.div_ceil(parts);
         let jittered_ms = self.pause_ms.min(limit_ms) * (128 + u64::from(random::<1>()[0])) / 256;

@@ -27,7 +27,6 @@ pub struct Bytes(pub Vec<u8>);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ByteArray<const LEN: usize>(pub [u8; LEN]);
 
-/// Unwraps `found`, or fails with `invalid_value`. `what` names the expected type.
 fn or_invalid<T>(found: Option<T>, what: &str) -> Result<T> {
     found.ok_or_else(|| Error::new("invalid_value", format!("the value is no {what}")))
 }
@@ -144,7 +143,6 @@ impl<K: Data + Ord, V: Data> Data for BTreeMap<K, V> {
     }
 }
 
-/// Converts `items` to a CBOR array.
 fn array<'a, T: Data + ?Sized>(
     items: impl IntoIterator<Item = &'a T>,
     prefix: Prefix,
@@ -279,7 +277,6 @@ pub(crate) fn decode<T: Data>(bytes: &[u8], prefix: Prefix) -> Result<T> {
     T::read(value, prefix).map_err(|error| other(error.message))
 }
 
-/// Encodes the arguments of a call as one CBOR array.
 pub(crate) fn arguments(values: &[&dyn Data], prefix: Prefix) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     encode(&array(values.iter().copied(), prefix)?, &mut bytes);

@@ -10,7 +10,6 @@ use std::str::FromStr;
 /// The maximum number of characters that an error keeps of each text from the endpoint.
 const TEXT_CHARACTERS_MAX: usize = 2_000;
 
-/// The maximum number of details that an error keeps.
 const DETAILS_MAX: usize = 32;
 
 /// The result of a call.
@@ -53,12 +52,10 @@ impl Error {
         !self.refused && kinds.contains(&self.kind.as_str())
     }
 
-    /// Creates an error that is retryable.
     pub(crate) fn transient(kind: &str, message: impl Into<String>) -> Error {
         Error { retryable: true, ..Error::new(kind, message) }
     }
 
-    /// Creates an error that is final.
     pub(crate) fn proven(kind: &str, message: impl Into<String>) -> Error {
         Error { is_final: true, ..Error::new(kind, message) }
     }
@@ -93,13 +90,11 @@ impl Error {
         Error { payment: Some(payment.into()), ..error }
     }
 
-    /// Adds a detail.
     pub(crate) fn with(mut self, name: &str, value: impl ToString) -> Error {
         self.details.insert(name.into(), value.to_string());
         self
     }
 
-    /// Returns the detail called `name`, if it is present and is a number.
     pub(crate) fn number(&self, name: &str) -> Option<u64> {
         self.details.get(name)?.parse().ok()
     }
@@ -138,7 +133,6 @@ pub(crate) fn check(reply: &Value) -> Result<()> {
     })
 }
 
-/// Truncates a text from the endpoint.
 pub(crate) fn shorten(text: &str) -> String {
     text.chars().take(TEXT_CHARACTERS_MAX).collect()
 }
@@ -153,7 +147,6 @@ pub(crate) fn field<T: FromStr>(reply: &Value, name: &str) -> Result<T> {
     found.ok_or_else(|| unreadable(name))
 }
 
-/// Reads a field that may be absent.
 pub(crate) fn optional_field<T: FromStr>(reply: &Value, name: &str) -> Result<Option<T>> {
     reply.get(name).map(|_| field(reply, name)).transpose()
 }
@@ -169,7 +162,6 @@ pub(crate) fn list_field<T>(
     list.as_array().ok_or_else(|| unreadable(name))?.iter().map(read).collect()
 }
 
-/// Returns the list in the field `name` of a reply. Fails if it has more than `max` items.
 pub(crate) fn list<'a>(reply: &'a Value, name: &str, max: usize) -> Result<&'a [Value]> {
     let items = reply[name].as_array().filter(|items| items.len() <= max);
     items.map(Vec::as_slice).ok_or_else(|| unreadable(name))
@@ -196,7 +188,6 @@ pub(crate) fn bad_reply(why: impl Into<String>) -> Error {
     Error::transient("bad_reply", why)
 }
 
-/// Returns the error for a reply whose field `name` is missing or malformed.
 pub(crate) fn unreadable(name: &str) -> Error {
     bad_reply(format!("the endpoint's reply has no valid `{name}`"))
 }

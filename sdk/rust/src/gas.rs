@@ -2,7 +2,7 @@
 //! explains gas to users.
 
 use crate::call::check_length;
-use crate::connection::{DEFAULT_TIMEOUT, Link};
+use crate::connection::{DEFAULT_TIMEOUT, Endpoint};
 use crate::data::{arguments, decode};
 use crate::error::{field, optional_field};
 use crate::operation::read_answer;
@@ -92,14 +92,12 @@ impl SharedObject {
             "method": method,
             "arguments": arguments
         });
-        let send = |link: Arc<Link>, login| async move {
-            link.socket.call("smt_simulate", params, login).await
+        let send = |endpoint: Arc<Endpoint>, login| async move {
+            endpoint.socket.call("smt_simulate", params, login).await
         };
         let attempt = || async {
             // With `true`, the client logs in without waiting for the endpoint to ask.
             let reply = self.connection.logged_in(true, send).await?;
-            // `read_answer` fails only for a malformed reply. The method's own error goes into
-            // `answer`.
             let (answer, price) =
                 (read_answer(&reply)?, optional_field(&reply, "price")?.unwrap_or(0));
             Ok(Simulation {

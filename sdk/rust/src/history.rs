@@ -1,12 +1,9 @@
 //! Lets a client list an account's past payments, and follow the changes of its balance.
 //!
-//! An *account's history* is an endpoint's list of the payments from and to that account, with an
-//! *entry* for each. The endpoint serves it in pages. A *cursor* is a hex string that marks a
-//! position in the list, and later entries have greater cursors.
+//! An endpoint lists the payments from and to an account in pages of [`HistoryEntry`]s. A cursor is
+//! a hex string that marks a position in the list, and later entries have greater cursors.
 //!
-//! `Connection::history` returns the entries unverified. `Connection::changes` and
-//! `Connection::incoming` poll for new entries, and verify a receipt for each. All receipts come
-//! from the account's own shard, so no other shard can hold a stream up.
+//! All receipts come from the account's own shard, so no other shard can hold a stream up.
 
 use crate::connection::{DEFAULT_TIMEOUT, Retry};
 use crate::error::{bad_reply, digest_field, field, hex_field, list, optional_field, unreadable};
@@ -19,10 +16,8 @@ use std::collections::VecDeque;
 use std::time::{Duration, SystemTime};
 use tokio::time::{self, Instant};
 
-/// The maximum number of entries in a page.
 const PAGE_ENTRIES_MAX: usize = 100;
 
-/// The maximum length of a cursor, in bytes.
 const CURSOR_BYTES_MAX: usize = 256;
 
 /// The pause before polling again after an empty page.
@@ -237,7 +232,6 @@ impl Connection {
     }
 }
 
-/// One reply of `smt_getAccountHistory`.
 #[derive(Default)]
 struct Page {
     entries: VecDeque<HistoryEntry>,
@@ -246,7 +240,6 @@ struct Page {
 }
 
 impl Page {
-    /// Parses a page from the endpoint's JSON.
     fn read(reply: &Value) -> Result<Page> {
         let entries = list(reply, "entries", PAGE_ENTRIES_MAX)?
             .iter()
@@ -261,7 +254,6 @@ impl Page {
 }
 
 impl HistoryEntry {
-    /// Parses an entry from the endpoint's JSON.
     fn read(entry: &Value) -> Result<HistoryEntry> {
         Ok(HistoryEntry {
             id: digest_field(entry, "id")?.to_hex(),
@@ -297,12 +289,10 @@ impl HistoryEntry {
     }
 }
 
-/// Parses the error with which an object has refused a payment.
 fn read_refusal(value: &Value) -> Result<Refusal> {
     Ok(Refusal { kind: field(value, "kind")?, text: field(value, "text")? })
 }
 
-/// Returns the cursor in the field `name`. Fails unless it is hex of an acceptable length.
 fn cursor(reply: &Value, name: &str) -> Result<String> {
     let is_cursor = |text: &&str| {
         text.len() <= CURSOR_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -338,14 +328,11 @@ impl Follower {
             return Err(Error::new("invalid_value", "`after` must be a cursor, or \"oldest\""));
         }
         let network = self.connection.network().await?;
-        // Fail if the address has another network's prefix.
         self.address.within(network.prefix())?;
         let (mut retry, mut failing_since, mut refusals) = (Retry::default(), None, 0);
         loop {
             *lock(&self.handled) = Some(self.after.clone()).filter(|after| !after.is_empty());
-            // `turn` counts the connection's failovers. Passing it below prevents a second failover
-            // if another request has already left this endpoint.
-            let turn = self.connection.turn();
+            let generation = self.connection.generation();
             let error = match self.step(&network).await {
                 Ok(Some(change)) => {
                     self.delivered.clone_from(&self.after);
@@ -373,9 +360,8 @@ impl Follower {
             if failing_since.get_or_insert_with(Instant::now).elapsed() > DEFAULT_TIMEOUT {
                 return Err(Error { retryable: true, ..error });
             }
-            self.connection.fail_over(turn);
-            // Sleep, with exponential backoff.
-            retry.after(&self.connection, turn, &error).await;
+            self.connection.fail_over(generation);
+            retry.after(&self.connection, generation, &error).await;
         }
     }
 

@@ -85,7 +85,6 @@ impl FromStr for Address {
     }
 }
 
-/// Returns `N` bytes from the operating system's secure random number generator.
 pub(crate) fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).expect("the system has random numbers");

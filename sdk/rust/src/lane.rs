@@ -1,15 +1,14 @@
 //! The state that a connection keeps for each object, so that reads and calls stay in order.
 //!
 //! Reads must never go back in time, even after a failover to a slower replica. So the connection
-//! remembers the highest *ordinal* (position in the shard's log) that an endpoint has reported, and
-//! requires later reads to be at least as new.
+//! remembers the highest ordinal that an endpoint has reported, and requires later reads to be at
+//! least as new.
 //!
 //! A dishonest endpoint could report an ordinal that does not exist, which would block all later
-//! reads. The client recovers with a *confirmed read*. Such a read is ordered like an operation, so
-//! it reflects every operation that ran before it began.
+//! reads. The client recovers with a [confirmed read](crate::Answer::confirmed). Such a read is
+//! ordered like an operation, so it reflects every operation that ran before it began.
 //!
-//! The connection also remembers each caller's *lane*: a sequence of calls, which the shard runs in
-//! order.
+//! The connection also remembers each caller's [`Lane`].
 
 use crate::{Address, lock};
 use smt_types::Payer;
@@ -18,14 +17,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
-/// The objects that a connection has used.
 #[derive(Default)]
 pub(crate) struct Objects {
     shared: Mutex<BTreeMap<Address, Arc<Shared>>>,
 }
 
 impl Objects {
-    /// Returns the state that all clients of `object` share, creating it on first use.
     pub(crate) fn shared(&self, object: Address) -> Arc<Shared> {
         lock(&self.shared).entry(object).or_default().clone()
     }
@@ -69,7 +66,6 @@ impl Shared {
         seen.newest.max(seen.unconfirmed)
     }
 
-    /// Records an ordinal that an endpoint has reported.
     pub(crate) fn saw(&self, ordinal: u64) {
         let mut seen = lock(&self.seen);
         seen.newest = seen.newest.max(ordinal);
@@ -130,7 +126,6 @@ impl Lane {
     }
 }
 
-/// Returns this machine's time, in microseconds since 1970.
 pub(crate) fn now_us() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_micros() as u64)
 }

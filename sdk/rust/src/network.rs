@@ -1,9 +1,9 @@
 //! Verifies receipts and proofs, so that a wallet need not trust the endpoint that sends them.
 //!
 //! All trust comes from the network's genesis, which lists the keys of each shard's first
-//! committee. A `Network` holds a genesis that has been checked against its hash.
+//! committee.
 //!
-//! When a shard's committee changes, the old committee *closes* and signs a *hand-over* to the new
+//! When a shard's committee changes, the old committee closes and signs a [`HandOver`] to the new
 //! one. The client verifies these hand-overs, and keeps them in memory.
 //!
 //! The keys of a closed committee may have leaked. So once the client knows a hand-over, it refuses
@@ -11,8 +11,7 @@
 //! the header with which that committee closed. The old committee's payment receipts remain valid,
 //! so its keys can forge one, provided that it is dated before the hand-over.
 //!
-//! A *history receipt* proves one record, such as a payment or a credit, in the history of a shard.
-//! One from before a restart must lead to a last header, which the genesis names.
+//! A [`HistoryReceipt`] from before a restart must lead to a last header, which the genesis names.
 
 use crate::error::{bad_reply, decode, hex_field, unreadable};
 use crate::{Error, Payment, Prefix, Result, lock};
@@ -335,7 +334,6 @@ impl Network {
         Ok(finding)
     }
 
-    /// Returns the committee that `shard` had at genesis.
     fn committee(&self, shard: ShardAddress) -> Result<Arc<Committee>, ProofError> {
         Ok(self.learn(shard, &[])?.at(Epoch(0)).clone())
     }
@@ -389,7 +387,6 @@ pub(crate) fn check_committee_open(
     closing.map_or(Ok(()), |closing| Err(ProofError::Closed(closing.header.epoch)))
 }
 
-/// Fails with `wrong_network` if a genesis hash is `wanted` and `found` differs from it.
 fn check_hash(found: Digest, wanted: Option<Digest>) -> Result<()> {
     match wanted.filter(|wanted| *wanted != found) {
         Some(wanted) => Err(Error::new(

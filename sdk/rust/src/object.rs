@@ -1,12 +1,7 @@
-//! The client through which an application uses a shared object. It calls mutators, reads and
-//! watches getters, and streams the object's operations and events.
+//! The client through which an application uses a shared object.
 //!
-//! Reads never go back in time. The connection remembers the highest *ordinal* (position in the
-//! shard's log) that it has seen, and requires each read to come from a state at least that new. An
-//! endpoint that has no such state is *behind*.
-//!
-//! An ordinary read can still miss other clients' latest operations. A *confirmed* read is ordered
-//! like an operation, so it reflects everything that ran before it began.
+//! Reads [never go back in time](crate::lane). An endpoint that has no state as new as the last
+//! read's is behind.
 
 use crate::call::{Terms, check_length};
 use crate::connection::DEFAULT_TIMEOUT;
@@ -48,7 +43,6 @@ pub struct SharedObject {
     /// The request id of this client's calls.
     id: Option<RequestId>,
     waits_for_messages: bool,
-    /// The connection's state for this object, which includes the highest ordinal seen.
     shared: Arc<Shared>,
 }
 
@@ -284,7 +278,6 @@ impl SharedObject {
     }
 }
 
-/// Returns the events called `name` that `object` emitted in `operation`, each decoded as a `T`.
 fn typed_events<T: Data>(
     operation: &Operation,
     object: Address,
@@ -344,7 +337,6 @@ impl<T: Data> Answer<T> {
     /// Both must have the same object and the same signer, or reading the pair gives
     /// `invalid_value`.
     pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
-        // A connection's `reader` is the signer with which it logs in.
         let reader = |client: &SharedObject| {
             (client.address, client.connection.reader().map(Checked::public))
         };
@@ -408,8 +400,7 @@ impl<T: Data> Answer<T> {
     }
 }
 
-/// A subscription to an object's operations. `follow` turns it into a stream, and resubscribes
-/// after failures.
+/// A subscription to an object's operations.
 struct OperationsTopic {
     client: SharedObject,
     /// The lowest ordinal that the next operation may have.
@@ -419,8 +410,6 @@ struct OperationsTopic {
 impl Topic for OperationsTopic {
     type Item = Operation;
 
-    /// Returns the parameters for subscribing from where the stream left off, and the lowest
-    /// acceptable ordinal.
     fn start(&self) -> (Vec<Value>, u64) {
         let params = json!({
             "topic": "object",
@@ -437,14 +426,12 @@ impl Topic for OperationsTopic {
         }
         let operation = Operation::read(event)?;
         self.next = ordinal.saturating_add(1);
-        // Record the ordinal, so that later reads are at least this new.
         self.client.shared.saw(ordinal);
         Ok(operation)
     }
 }
 
-/// A subscription to the answers of one or more getters. `follow` turns it into a stream, and
-/// resubscribes after failures.
+/// A subscription to the answers of one or more getters.
 struct AnswersTopic {
     client: SharedObject,
     getters: Vec<Getter>,
@@ -455,7 +442,6 @@ struct AnswersTopic {
 impl Topic for AnswersTopic {
     type Item = Result<Vec<u8>>;
 
-    /// Returns the subscription parameters for each getter, and the lowest acceptable ordinal.
     fn start(&self) -> (Vec<Value>, u64) {
         let params = |Getter { method, arguments, .. }: &Getter| {
             let (address, arguments) = (self.client.address.to_string(), hex::encode(arguments));
@@ -476,7 +462,6 @@ impl Topic for AnswersTopic {
     /// this subscription. If we have a signer, the first `login_required` becomes a retryable outer
     /// error, so that `follow` resubscribes with a login.
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item> {
-        // A connection's `reader` is the signer with which it logs in.
         let can_log_in = !self.needs_login && self.client.connection.reader().is_some();
         let mut answers = Vec::new();
         for (index, getter) in self.getters.iter().enumerate() {
@@ -484,7 +469,6 @@ impl Topic for AnswersTopic {
             answers
                 .push(read_answer(part)?.map(|answer| [vec![PAIR; getter.pairs], answer].concat()));
         }
-        // Record the ordinal, so that later reads are at least this new.
         self.client.shared.saw(ordinal);
         match answers.into_iter().collect::<Result<Vec<_>>>().map(|answers| answers.concat()) {
             Err(error) if can_log_in && error.is(&["login_required"]) => {

@@ -1,5 +1,4 @@
-//! The types in which an application receives an object's past operations and their events, and the
-//! code that parses them from an endpoint's JSON.
+//! The types in which an application receives an object's past operations and their events.
 
 use crate::error::{check, digest_field, field, hex_field, list_field, optional_field, unreadable};
 use crate::{Address, Cbor, Result};
@@ -105,7 +104,6 @@ pub struct Sent {
 }
 
 impl Operation {
-    /// Parses an operation from the JSON that an endpoint has sent.
     pub(crate) fn read(record: &Value) -> Result<Operation> {
         Ok(Operation {
             id: digest_field(record, "id")?.to_hex(),
@@ -133,7 +131,6 @@ impl Operation {
 /// inner error is the method's failure. The outer error means that the endpoint's message is
 /// malformed.
 pub(crate) fn read_answer(record: &Value) -> Result<Result<Vec<u8>>> {
-    // `check` returns the error in the record's field `error`, or `bad_reply` if that is malformed.
     match check(record) {
         Ok(()) => hex_field(record, "answer").map(Ok),
         Err(error) if error.is(&["bad_reply"]) => Err(error),
@@ -141,14 +138,12 @@ pub(crate) fn read_answer(record: &Value) -> Result<Result<Vec<u8>>> {
     }
 }
 
-/// Parses one element of an operation's `events`.
 fn read_event(event: &Value) -> Result<Emitted> {
     let bytes = hex_field(event, "value")?;
     let value = ciborium::from_reader(bytes.as_slice()).ok();
     Ok(Emitted { object: field(event, "object")?, name: field(event, "name")?, value, bytes })
 }
 
-/// Parses one element of an operation's `sent`.
 fn read_sent(sent: &Value) -> Result<Sent> {
     Ok(Sent {
         id: digest_field(sent, "id")?.to_hex(),

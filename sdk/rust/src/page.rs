@@ -1,7 +1,7 @@
 //! Pagination, for applications that read a long list from a getter.
 //!
-//! Such a getter accepts a `PageRange` and returns a `Page`. The list's elements are called *rows*.
-//! A *cursor* is an opaque byte string with which the getter marks a position in the list.
+//! Such a getter accepts a `PageRange` and returns a `Page`. A cursor is an opaque byte string with
+//! which the getter marks a position in the list.
 
 use crate::{Answer, Bytes, Cbor, Data, Error, Prefix, Result, Watch, fields};
 use futures::{TryStreamExt as _, stream};
@@ -60,7 +60,6 @@ pub fn rows<T: Data>(
 }
 
 impl Data for PageRange {
-    /// Encodes the range as the CBOR array `[after, until, limit]`.
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
         (self.after.clone(), self.until.clone(), self.limit).write(prefix)
     }
@@ -71,12 +70,10 @@ impl Data for PageRange {
 }
 
 impl<T: Data> Data for Page<T> {
-    /// Encodes the page as the CBOR array `[items, next]`.
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
         Ok(Cbor::Array(vec![self.items.write(prefix)?, self.next.write(prefix)?]))
     }
 
-    /// Decodes the CBOR array `[items, next]`. `prefix` is for any addresses in the rows.
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
         let mut field = fields(value)?;
         Ok(Page { items: Data::read(field(), prefix)?, next: Data::read(field(), prefix)? })

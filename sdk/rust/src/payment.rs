@@ -1,5 +1,4 @@
-//! The `Payment` that an application receives after paying or being paid. It is built from a
-//! verified receipt.
+//! The `Payment` that an application receives after paying or being paid.
 
 use crate::{Address, Prefix, RequestId};
 use serde::{Deserialize, Serialize};
@@ -185,7 +184,6 @@ impl Payment {
         }
     }
 
-    /// Whether this is an object's reply to a payment.
     pub(crate) fn is_reply(&self) -> bool {
         self.answer.is_some() || self.refusal.is_some()
     }

@@ -1,16 +1,16 @@
 //! Tells an object that a user is online, for example so that it can list who is in a room.
 //!
-//! The user joins with a value, such as a name, and the object then holds a *session* for the user.
+//! The user joins with a value, such as a name, and the object then holds a session for the user.
 //! The session has a lease, and expires unless the client renews it by joining again.
 //!
 //! A user who disconnects should disappear without waiting for the lease. So before joining, the
-//! client deposits a *will* at the node: a signed `leave` call, which the node submits when the
+//! client deposits a will at the node: a signed `leave` call, which the node submits when the
 //! socket closes. A session therefore belongs to one socket.
 //!
 //! A background task renews the lease and the will, and starts a new session after a reconnect.
 
 use crate::call::Terms;
-use crate::connection::{DEFAULT_TIMEOUT, Link};
+use crate::connection::{DEFAULT_TIMEOUT, Endpoint};
 use crate::data::arguments;
 use crate::key::random;
 use crate::{Data, Error, Result, SharedObject, lock};
@@ -49,7 +49,6 @@ pub struct PresenceSession<T> {
     _alive: oneshot::Sender<()>,
 }
 
-/// The state of one user's presence, shared by the `PresenceSession` and its background task.
 struct SessionState<T> {
     object: SharedObject,
     /// The last value that the object accepted. It is `None` before joining and after leaving.
@@ -60,12 +59,11 @@ struct SessionState<T> {
     abandoned: Option<u64>,
 }
 
-/// Our record of a will that we have deposited at a node.
 struct Will {
     /// The random id of the session that the will ends.
     session: u64,
     /// The socket whose closing triggers the will.
-    link: Weak<Link>,
+    endpoint: Weak<Endpoint>,
     signed_at: Instant,
 }
 
@@ -107,9 +105,8 @@ impl<T: Data> PresenceSession<T> {
     }
 }
 
-/// Runs the background task of a `PresenceSession`. It joins again whenever a renewal is due or the
-/// socket has closed, and stores the result of each attempt in `error`. Once the session is
-/// `dropped` or the connection is closed, it leaves the object.
+/// Joins again whenever a renewal is due or the socket has closed, and stores the result of each
+/// attempt in `error`. Leaves once the session is `dropped` or the connection is closed.
 async fn maintain<T: Data>(
     state: Arc<tokio::sync::Mutex<SessionState<T>>>,
     error: Arc<Mutex<Option<Error>>>,
@@ -117,9 +114,10 @@ async fn maintain<T: Data>(
 ) {
     let renew = async {
         loop {
-            let link = state.lock().await.will.as_ref().and_then(|will| will.link.upgrade());
+            let endpoint =
+                state.lock().await.will.as_ref().and_then(|will| will.endpoint.upgrade());
             let (ended, has_failed) =
-                (link.map(|link| link.socket.ended()), lock(&error).is_some());
+                (endpoint.map(|endpoint| endpoint.socket.ended()), lock(&error).is_some());
             if let Some(ended) = ended.filter(|_| !has_failed) {
                 drop(time::timeout(RENEWAL, ended).await);
             }
@@ -173,10 +171,12 @@ impl<T: Data> SessionState<T> {
     async fn deposit_will(&self) -> Result<Will> {
         let (SharedObject { connection, address, .. }, signer) =
             (&self.object, self.object.signer()?);
-        let open = connection.link().await?;
-        let link = Arc::downgrade(&open);
-        let session = match self.will.as_ref().filter(|will| will.link.ptr_eq(&link)) {
-            Some(will) if will.signed_at.elapsed() < RENEWAL => return Ok(Will { link, ..*will }),
+        let open = connection.endpoint().await?;
+        let endpoint = Arc::downgrade(&open);
+        let session = match self.will.as_ref().filter(|will| will.endpoint.ptr_eq(&endpoint)) {
+            Some(will) if will.signed_at.elapsed() < RENEWAL => {
+                return Ok(Will { endpoint, ..*will });
+            }
             Some(will) => will.session,
             None => u64::from_le_bytes(random()),
         };
@@ -187,10 +187,9 @@ impl<T: Data> SessionState<T> {
         let params =
             json!({ "name": session.to_string(), "operation": hex::encode(signed.to_bytes()) });
         open.socket.call("smt_setWill", &params, None).await?;
-        Ok(Will { session, link, signed_at })
+        Ok(Will { session, endpoint, signed_at })
     }
 
-    /// Stops the renewals, ends the current session and any abandoned one, and withdraws the will.
     async fn leave(&mut self) -> Result<()> {
         self.value = None;
         let Some(Will { session, .. }) = self.will else { return Ok(()) };
@@ -213,11 +212,12 @@ impl<T: Data> SessionState<T> {
     /// Withdraws the will from the node, by setting it without an operation. Errors are ignored: if
     /// the node submits the will after all, the call affects only a session that we no longer use.
     async fn withdraw_will(&mut self) {
-        if let Some((link, session)) =
-            self.will.take().and_then(|will| Some((will.link.upgrade()?, will.session)))
+        if let Some((endpoint, session)) =
+            self.will.take().and_then(|will| Some((will.endpoint.upgrade()?, will.session)))
         {
             drop(
-                link.socket
+                endpoint
+                    .socket
                     .call("smt_setWill", &json!({ "name": session.to_string() }), None)
                     .await,
             );

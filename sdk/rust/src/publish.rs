@@ -1,5 +1,5 @@
 //! The methods of `Connection` with which an application publishes programs, creates objects and
-//! manages them. They call a shard's registry, the built-in object that stores programs.
+//! manages them.
 
 use crate::call::Terms;
 use crate::data::{arguments, decode};
@@ -20,7 +20,6 @@ impl Connection {
         let start = Instant::now();
         let network = self.network().await?;
         if let Some(near) = self.near {
-            // `within` returns the address's bytes, and fails if it has another network's prefix.
             let shard = near.within(network.prefix())?.shard(network.genesis().level);
             return Ok(Address::new(network.prefix(), registry_of(shard)));
         }
@@ -31,7 +30,6 @@ impl Connection {
             }
             Ok(Address::new(network.prefix(), claimed))
         };
-        // `since` deducts the time already spent from the timeout. `fetch` retries if `read` fails.
         self.since(start).fetch("smt_nodeInfo", &json!({}), read).await
     }
 
@@ -103,8 +101,6 @@ impl Connection {
         let registry = Registry::of(self, None, signer).await?;
         let (name, encoded) =
             (Bytes(program.0.to_vec()), Bytes(arguments(init, registry.address.prefix())?));
-        // `near` asks for an address in the same shard as the given one, and close enough to it for
-        // direct calls between objects.
         let values: &[&dyn Data] = match &self.near {
             Some(near) => &[&name, &encoded, near],
             None => &[&name, &encoded],
@@ -117,8 +113,7 @@ impl Connection {
     ///
     /// # Errors
     /// - `not_owner`: the signer does not own the object.
-    /// - `other_family`: the new owner is an object of another family. A family consists of the
-    ///   objects whose addresses share their first nine trits.
+    /// - `other_family`: the new owner is an object of another family.
     /// - Any error of [`change`](crate::SharedObject::change).
     pub async fn hand_over(
         &self,
@@ -126,7 +121,6 @@ impl Connection {
         owner: Address,
         signer: &dyn Signer,
     ) -> Result<()> {
-        // Use the registry of the object's shard.
         let connection = self.near(object);
         let registry = Registry::of(&connection, None, signer).await?;
         registry.call(RegistryMethod::HandOver, &[&object, &owner]).await.map(drop)
@@ -134,7 +128,6 @@ impl Connection {
 
     /// Transfers gas to `object` from the signer's gas balance in the object's shard.
     pub async fn give_gas(&self, object: Address, gas: u64, signer: &dyn Signer) -> Result<()> {
-        // Use the registry of the object's shard.
         let connection = self.near(object);
         Registry::of(&connection, None, signer)
             .await?
@@ -147,15 +140,12 @@ impl Connection {
 /// A client for a series of calls to one registry, which share a timeout.
 struct Registry<'a> {
     connection: &'a Connection,
-    /// When the shared timeout began.
     start: Instant,
     address: Address,
     signer: Checked,
 }
 
 impl<'a> Registry<'a> {
-    /// Creates a client for the registry at `address`, or for the connection's default registry,
-    /// and starts the timeout.
     async fn of(
         connection: &'a Connection,
         address: Option<Address>,
@@ -180,8 +170,6 @@ impl<'a> Registry<'a> {
         }
     }
 
-    /// Calls `method` with the arguments `values` in the remaining time, and returns the answer in
-    /// CBOR.
     async fn call(&self, method: RegistryMethod, values: &[&dyn Data]) -> Result<Vec<u8>> {
         let (connection, arguments) =
             (self.connection.since(self.start), arguments(values, self.address.prefix())?);

@@ -1,6 +1,6 @@
 //! Makes request ids, and looks up what has become of them.
 //!
-//! A *request* is the user's wish to make one payment or one call. It has an id, and may be signed
+//! A request is the user's wish to make one payment or one call. It has an id, and may be signed
 //! many times. Replicas remember the ids that an account has used, so only one attempt counts.
 
 use crate::connection::DEFAULT_TIMEOUT;

@@ -77,7 +77,6 @@ impl Checked {
         Checked { signer: signer.clone_signer(), public: signer.public_key() }
     }
 
-    /// Returns the wrapped signer.
     pub(crate) fn unchecked(&self) -> &dyn Signer {
         &*self.signer
     }

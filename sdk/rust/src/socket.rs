@@ -1,19 +1,18 @@
 //! A JSON-RPC client on one WebSocket, which carries any number of calls and subscriptions to one
-//! endpoint. `Connection` builds retries and failover on top of it.
+//! endpoint.
 //!
 //! A background task reads and writes the socket. It passes each reply to the call with the same
-//! id, and each event to its subscription's queue, called an *inbox*. The task never waits for a
-//! caller, so a slow reader of one subscription delays nothing else. If the endpoint sends
-//! something malformed or stops responding, the task exits, and every call and subscription fails
-//! with a retryable error.
+//! id, and each event to its subscription's [`Inbox`]. The task never waits for a caller, so a slow
+//! reader of one subscription delays nothing else. If the endpoint sends something malformed or
+//! stops responding, the task exits, and every call and subscription fails with a retryable error.
 //!
-//! One `Subscription` can combine several getters of an object, which are called its *parts*. When
+//! One `Subscription` can combine several getters of an object, which are called its parts. When
 //! the object changes, the endpoint sends one event for each affected part. These events together
-//! are a *change*. The reader gets them only once all have arrived, so that it never sees answers
+//! are a change. The reader gets them only once all have arrived, so that it never sees answers
 //! from different states.
 //!
-//! Instead of a getter's whole new answer, the endpoint may send a *patch*, which is the difference
-//! from the previous answer.
+//! Instead of a getter's whole new answer, the endpoint may send a [`patch`] to the previous
+//! answer.
 
 use crate::error::{bad_reply, check, field, unreadable};
 use crate::watchdog::{Action, LATE, Sent, Switches, TICK, Watchdog};
@@ -34,7 +33,6 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{self, Message, client::IntoClientRequest as _};
 
-/// The time limit for connecting.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node waits for the outcome of a call that has no `timeout_ms`.
 const WAIT_MS_DEFAULT: u32 = 5_000;
@@ -67,7 +65,6 @@ pub type WebSocket = WebSocketStream<Box<dyn Transport>>;
 /// A handle to the socket and its task. Dropping it closes the socket.
 pub(crate) struct Socket {
     state: Arc<Mutex<State>>,
-    /// The permits that limit the calls in flight to `CALLS_MAX`.
     calls: Arc<Semaphore>,
     task: AbortHandle,
     /// The id of the process that opened the socket. A forked process must not use its parent's
@@ -100,7 +97,6 @@ struct State {
     next_id: u64,
     /// The calls that await a reply, by id. A call stays here even if its caller has given up.
     pending: BTreeMap<u64, Pending>,
-    /// The inboxes, by subscription id.
     inboxes: BTreeMap<String, Inbox>,
     /// The ids of the inboxes that still await the end of the current change. Only inboxes that are
     /// one part of a combined subscription are listed.
@@ -111,7 +107,6 @@ struct State {
     probe_id: u64,
 }
 
-/// A call that awaits its reply.
 struct Pending {
     /// The deadline for the reply. If it passes, the whole socket counts as dead.
     due: Instant,
@@ -189,7 +184,6 @@ impl Socket {
         }
     }
 
-    /// Sends a call and returns its result.
     pub(crate) async fn call(
         &self,
         method: &str,
@@ -346,7 +340,6 @@ impl State {
         if message["id"].as_u64() == Some(self.probe_id) {
             self.watchdog.observe(&message["result"]);
         }
-        // `check` turns the message's JSON-RPC error, if it has one, into `Err`.
         let result = check(&message).and_then(|()| {
             message.get_mut("result").map(Value::take).ok_or_else(|| unreadable("result"))
         });
@@ -517,7 +510,6 @@ pub(crate) fn is_late(error: &Error) -> bool {
     error.is(&["no_answer"]) && error.message == LATE_MESSAGE
 }
 
-/// Builds the retryable error for a connection that has failed.
 fn disconnected(why: impl std::fmt::Display) -> Error {
     Error::transient("disconnected", format!("the connection has failed: {why}"))
 }
@@ -534,7 +526,6 @@ fn connect_error(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
     };
     let reply =
         serde_json::from_slice(response.body().as_deref().unwrap_or_default()).unwrap_or_default();
-    // `check` fails with the body's JSON-RPC error, or with `bad_reply` if that error is malformed.
     match check(&reply) {
         Err(refusal) if !refusal.is(&["bad_reply"]) => disconnected(refusal),
         _ if response.status().is_server_error() || response.status() == 429 => disconnected(error),

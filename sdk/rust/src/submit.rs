@@ -1,5 +1,5 @@
 //! The steps of a payment that need no key: submitting one that was signed elsewhere, waiting for
-//! its later stages, and waiting for an object's reply. Also defines the errors of payments.
+//! its later stages, and waiting for an object's reply.
 
 use crate::connection::{Attempts, DEFAULT_TIMEOUT, Setback};
 use crate::error::{bad_reply, field, hex_field};

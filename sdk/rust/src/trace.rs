@@ -7,7 +7,6 @@ use crate::{Connection, Error, Result};
 use serde_json::Value;
 use std::time::Duration;
 
-/// The pause between two requests for a trace.
 const PAUSE: Duration = Duration::from_millis(400);
 
 impl Connection {

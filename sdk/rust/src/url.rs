@@ -71,7 +71,6 @@ impl EndpointUrl {
         }
     }
 
-    /// Returns the URL for a WebSocket, without the credentials.
     pub(crate) fn socket(&self) -> &Uri {
         &self.socket
     }

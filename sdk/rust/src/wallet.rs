@@ -288,7 +288,6 @@ impl Wallet {
         join_all(requests.into_iter().map(finish)).await
     }
 
-    /// Returns the verified network and the wallet's public key.
     async fn account(&self) -> Result<(Network, PublicKey)> {
         let network = self.connection.while_open(self.connection.network()).await?;
         Ok((network, self.signer.public()?))

@@ -1,13 +1,9 @@
 //! Turns an endpoint's subscriptions into streams that survive lost connections.
 //!
-//! `Watch` is the stream that an application reads. A `Topic` describes what to subscribe to, such
-//! as an object's operations or a getter's answers. `follow` streams a topic, and resubscribes
-//! after a failure, possibly at another endpoint.
-//!
-//! The new endpoint may lag behind the old one. So each event has an *ordinal*, its position in the
-//! shard's log, and a stream refuses events that are older than those it has already seen.
+//! The new endpoint may lag behind the old one. So a stream refuses events with a lower ordinal
+//! than those it has already seen.
 
-use crate::connection::{DEFAULT_TIMEOUT, Link, Retry};
+use crate::connection::{DEFAULT_TIMEOUT, Endpoint, Retry};
 use crate::error::field;
 use crate::socket::Subscription;
 use crate::{Connection, Error, Result, lock};
@@ -89,8 +85,8 @@ impl Connection {
     /// Subscribes once for each of `params` at the current endpoint, and combines the events in one
     /// `Subscription`. With `needs_login`, it logs in without waiting for the endpoint to ask.
     async fn subscription(&self, params: &[Value], needs_login: bool) -> Result<Subscription> {
-        self.logged_in(needs_login, |link: Arc<Link>, login| async move {
-            link.socket.subscribe(params, login).await
+        self.logged_in(needs_login, |endpoint: Arc<Endpoint>, login| async move {
+            endpoint.socket.subscribe(params, login).await
         })
         .await
     }
@@ -118,7 +114,7 @@ pub(crate) trait Topic: Send + 'static {
     ///
     /// This is called after an event was refused for having too low an ordinal. A dishonest
     /// endpoint may have made up the higher ordinal, and all events from honest endpoints would
-    /// then be refused. The default implementation does nothing.
+    /// then be refused.
     fn recheck_ordinal(&mut self) -> impl Future<Output = ()> + Send {
         async {}
     }
@@ -139,7 +135,6 @@ pub(crate) fn follow<T: Topic>(connection: Connection, topic: T) -> Watch<T::Ite
     }))
 }
 
-/// The state of a stream that `follow` returns: the topic, and its current subscription if any.
 struct Subscriber<T> {
     topic: T,
     open: Option<ActiveSubscription>,
@@ -148,11 +143,9 @@ struct Subscriber<T> {
 /// A subscription at one endpoint, which checks that ordinals never decrease.
 struct ActiveSubscription {
     subscription: Subscription,
-    /// When the subscription began.
     since: Instant,
-    /// The connection's failover counter when the subscription began. It identifies the endpoint to
-    /// fail over from if the subscription fails.
-    turn: u64,
+    /// The connection's generation when the subscription began.
+    generation: u64,
     /// The lowest ordinal that the next event may have.
     min_ordinal: u64,
     /// Whether an event had an ordinal below `min_ordinal`.
@@ -193,10 +186,9 @@ impl<T: Topic> Subscriber<T> {
             if open.since.elapsed() > DEFAULT_TIMEOUT / 2 {
                 (retry, failing_since) = (Retry::default(), None);
             }
-            let (turn, is_stale) = (open.turn, open.is_stale);
+            let (generation, is_stale) = (open.generation, open.is_stale);
             drop(open);
-            // Fail over if another endpoint might not return this error, and sleep for the backoff.
-            retry.after(connection, turn, &error).await;
+            retry.after(connection, generation, &error).await;
             if is_stale {
                 self.topic.recheck_ordinal().await;
             }
@@ -208,20 +200,18 @@ impl<T: Topic> Subscriber<T> {
 }
 
 impl ActiveSubscription {
-    /// Subscribes with the parameters and the lowest ordinal from `Topic::start`, retrying for up
-    /// to half a minute.
     async fn new(
         connection: &Connection,
         (params, min_ordinal): (Vec<Value>, u64),
         needs_login: bool,
     ) -> Result<ActiveSubscription> {
         let attempt = || async {
-            let turn = connection.turn();
+            let generation = connection.generation();
             let subscription = connection.subscription(&params, needs_login).await?;
             Ok(ActiveSubscription {
                 subscription,
                 since: Instant::now(),
-                turn,
+                generation,
                 min_ordinal,
                 is_stale: false,
             })

@@ -64,7 +64,6 @@ pub(crate) struct Sent {
     is_faucet: bool,
 }
 
-/// What a socket has to do after a tick.
 pub(crate) enum Action {
     Leave,
     Probe,
@@ -92,7 +91,6 @@ impl Watchdog {
         Watchdog { switches, epoch_length: Duration::from_secs(1), ..Watchdog::default() }
     }
 
-    /// Records a request.
     pub(crate) fn sent(&mut self, method: &str, params: &Value, bytes: usize) -> Sent {
         let ticks = u32::try_from(bytes / TICK_BYTES).unwrap_or(u32::MAX).min(UPLOAD_TICKS_MAX);
         self.uploaded_at = self.uploaded_at.max(self.now + TICK * ticks);

@@ -1,20 +1,18 @@
 //! Splits a snapshot of a trie into chunks for state sync. Each chunk can be verified on its own
 //! against the root, so a node can download chunks from peers that it does not trust.
 //!
-//! A *slot* is a position in the trie: the root, or a child of an inner node. Its depth is the
-//! number of leading trits (base-3 digits) that lead to it. A [`Chunk`] has all entries below one
-//! slot. Like a proof of a single key, it also has the inner nodes from the root down to that slot,
-//! which are called *levels*.
+//! A [`Chunk`] has all entries below one [position](crate#structure). Like a proof of a single key,
+//! it also has the levels from the root down to that position.
 //!
-//! [`chunk_at`] builds a chunk. [`Chunk::verify`] recomputes the slot's hash from the entries and
-//! then hashes up through the levels. A chunk is requested by the range of the key space that it
-//! covers, which is its [`Span`].
+//! [`Chunk::verify`] recomputes the position's hash from the entries and then hashes up through the
+//! levels. A chunk is requested by the range of the key space that it covers, which is its
+//! [`Span`].
 //!
 //! # Cutting
 //!
-//! Let `m` be the maximum number of entries in a chunk. A slot with 1 to `m` keys is one chunk. A
-//! slot with more keys is split into the chunks of its node's children. An empty slot has no chunk.
-//! Applying this rule from the root's slot yields the chunks in key order.
+//! Let `m` be the maximum number of entries in a chunk. A position with 1 to `m` keys is one chunk.
+//! A position with more keys is split into the chunks of its node's children. An empty position has
+//! no chunk. Applying this rule from the root's position yields the chunks in key order.
 //!
 //! # Encoding
 //!
@@ -23,17 +21,17 @@
 //! `root depth (u8) · level count (u8) · levels · entry count (u32) · entries`
 //!
 //! The levels are those of a single proof (see the crate header) for any key of the chunk, starting
-//! at the root. Below the last level is the leaf or inner node in the chunk's slot. An entry is
+//! at the root. Below the last level is the leaf or inner node in the chunk's position. An entry is
 //! `key (32) · sum (u64) · length (u16) · value`. There are 1 to [`CHUNK_ENTRIES_MAX`] entries.
-//! Their keys ascend strictly and share all trits before the slot's depth, and the total of their
-//! sums fits a u64.
+//! Their keys ascend strictly and share all trits before the position's depth, and the total of
+//! their sums fits a u64.
 //!
 //! # What a chunk proves
 //!
-//! A verified chunk is the *complete* content of its slot. The root commits to the slot's hash, and
-//! the verifier recomputes that hash from the entries alone, so a missing entry would change it.
-//! That also verifies the sums, since all additions are redone. Once the spans of the chunks cover
-//! the key space, no slot is missing.
+//! A verified chunk is the complete content of its position. The root commits to the position's
+//! hash, and the verifier recomputes that hash from the entries alone, so a missing entry would
+//! change it. That also verifies the sums, since all additions are redone. Once the spans of the
+//! chunks cover the key space, no position is missing.
 
 mod span;
 mod subtree;
@@ -66,16 +64,15 @@ pub struct ChunkEntry {
     pub value: Vec<u8>,
 }
 
-/// All entries below one slot of a trie, with the levels that lead to the slot from the root.
+/// All entries below one position of a trie, with the levels that lead to the position from the
+/// root.
 ///
 /// The content is untrusted until [`Chunk::verify`] has turned it into a [`VerifiedChunk`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chunk {
-    /// The depth of the trie's root, which is the length of the prefix that all its keys must
-    /// share.
     root_depth: u8,
     levels: Vec<Level>,
-    /// The entries. There is at least one, and they have passed [`subtree::check`].
+    /// There is at least one entry, and they have passed [`subtree::check`].
     entries: Vec<ChunkEntry>,
 }
 
@@ -89,8 +86,9 @@ pub enum ChunkDecodeError {
     /// No entries, or too many.
     #[error("{0} entries, a chunk has 1 to {CHUNK_ENTRIES_MAX}")]
     EntryCount(u32),
-    /// The entries cannot be the content of one slot, for example because they are out of order.
-    #[error("the entries are not those of one slot")]
+    /// The entries cannot be the content of one position, for example because they are out of
+    /// order.
+    #[error("the entries are not those of one position")]
     Entries(#[from] SubtreeError),
 }
 
@@ -107,34 +105,35 @@ pub enum ChunkError {
     /// Hashing the entries and the levels does not give the expected root.
     #[error("the chunk does not lead to the root")]
     Proof(#[from] ProofError),
-    /// The entries cannot be the content of one slot, for example because they are out of order.
-    #[error("the entries are not those of one slot")]
+    /// The entries cannot be the content of one position, for example because they are out of
+    /// order.
+    #[error("the entries are not those of one position")]
     Entries(#[from] SubtreeError),
 }
 
-/// The complete content of one slot, verified against a root.
+/// The complete content of one position, verified against a root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct VerifiedChunk {
-    slot: u8,
+    depth: u8,
     span: Span,
     entries: Vec<ChunkEntry>,
 }
 
 impl VerifiedChunk {
-    /// Returns the depth of the chunk's slot. The chunk contains every key of the trie that shares
-    /// this many trits with the chunk's keys.
-    pub fn slot(&self) -> u8 {
-        self.slot
+    /// Returns the depth of the chunk's position. The chunk contains every key of the trie that
+    /// shares this many trits with the chunk's keys.
+    pub fn depth(&self) -> u8 {
+        self.depth
     }
 
-    /// Returns the range of the key space that this chunk covers: its slot, and the empty space
-    /// around the slot. Every key that the trie has in this range is in the chunk.
+    /// Returns the range of the key space that this chunk covers: its position, and the empty space
+    /// around the position. Every key that the trie has in this range is in the chunk.
     pub fn span(&self) -> &Span {
         &self.span
     }
 
-    /// Returns the slot's entries in key order. There is at least one.
+    /// Returns the position's entries in key order. There is at least one.
     pub fn entries(&self) -> &[ChunkEntry] {
         &self.entries
     }
@@ -193,16 +192,13 @@ impl Chunk {
         let entries = (0..count).map(|_| read_entry(&mut reader)).collect::<Result<Vec<_>, _>>()?;
         reader.finish()?;
         let chunk = Self { root_depth, levels, entries };
-        // Check the rules for entries from this module's header, and add up their sums.
-        let sum = subtree::check(chunk.slot(), &chunk.entries)?;
-        // A slot with one entry holds a leaf, and a slot with more holds an inner node. Check that
-        // the levels are possible above such a node.
+        let sum = subtree::check(chunk.depth(), &chunk.entries)?;
         let below = if count == 1 { Below::Leaf(sum) } else { Below::Inner(sum) };
         check_levels(root_depth, &chunk.levels, below)?;
         Ok(chunk)
     }
 
-    /// Verifies that the chunk is the complete content of its slot in the trie with this root.
+    /// Verifies that the chunk is the complete content of its position in the trie with this root.
     ///
     /// This costs about two hashes of 128 bytes per entry. The nodes of each level are hashed
     /// together with SIMD.
@@ -211,29 +207,25 @@ impl Chunk {
     ///
     /// [`ChunkError`] if anything was altered or belongs to another trie.
     pub fn verify(self, root: &Root) -> Result<VerifiedChunk, ChunkError> {
-        let slot = self.slot();
-        let subtree = subtree_root(slot, &self.entries)?;
-        // All keys of the chunk have the same path down to the slot, so any of them will do.
+        let depth = self.depth();
+        let subtree = subtree_root(depth, &self.entries)?;
+        // All keys of the chunk have the same path down to the position, so any of them will do.
         let path =
             self.entries.first().map_or(KeyPath::new(&[0; 32]), |entry| KeyPath::new(&entry.key));
-        // Hash from the slot up through the levels, which gives the root's hash.
-        let hash = Level::climb(&self.levels, slot, &path, subtree.hash)?;
+        let hash = Level::climb(&self.levels, depth, &path, subtree.hash)?;
         let got = Root { hash, sum: self.levels.first().map_or(subtree.sum, |top| top.sum) };
         if got != *root {
             return Err(ProofError::RootMismatch { got, want: *root }.into());
         }
-        let span = Span::of(&self.levels, self.root_depth, slot, &path);
-        Ok(VerifiedChunk { slot, span, entries: self.entries })
+        let span = Span::of(&self.levels, self.root_depth, depth, &path);
+        Ok(VerifiedChunk { depth, span, entries: self.entries })
     }
 
-    /// Returns the depth of the chunk's slot. With malformed levels, the result can exceed the 162
-    /// trits of a key. `decode` refuses such a chunk.
-    fn slot(&self) -> u8 {
-        Level::slot_below(&self.levels, self.root_depth)
+    fn depth(&self) -> u8 {
+        Level::depth_below(&self.levels, self.root_depth)
     }
 }
 
-/// Decodes one entry, refusing a value that is too long.
 fn read_entry(reader: &mut Reader<'_>) -> Result<ChunkEntry, DecodeError> {
     let key = reader.array()?;
     let sum = reader.u64()?;

@@ -1,18 +1,8 @@
 //! Encodes and decodes proofs that a key is in the trie, or is absent. Proofs come from untrusted
 //! nodes, so decoding accepts only one encoding of each proof, and only structures that a trie can
-//! have. The crate header specifies the layout.
+//! have. The [crate header](crate#proof-encoding) specifies the layout.
 //!
-//! - A key's *path* is the key written as 162 trits (base-3 digits).
-//! - A *slot* is a position in the trie. A number called `slot` is that position's depth in trits.
-//! - A node's *sum* is the total of the amounts in the leaves below it.
-//! - A proof's *levels* are the inner nodes on the key's path, and its *end* is the content of the
-//!   slot that they lead to.
-//! - A node's *skip* is the run of trits that all keys below it share before it branches.
-//! - A *midstate* is BLAKE3's state after hashing a node's first two children. It replaces their
-//!   hashes if the path leads to the third child.
-//!
-//! Every length is checked against its bound before it is used, so decoding allocates at most what
-//! the longest proof needs.
+//! Every length is checked against its bound before it is used.
 
 use alloc::vec::Vec;
 
@@ -25,7 +15,6 @@ use crate::{EMPTY_HASH, Hash, PATH_TRITS, ROOT_DEPTH_MAX};
 pub const PROOF_BYTES_MAX: usize =
     2 + PATH_TRITS as usize * (2 + 8 + 64) + 1 + 8 + 2 + VALUE_BYTES_MAX;
 
-/// The flags byte of a level that carries a BLAKE3 midstate instead of siblings.
 const MIDSTATE_FLAGS: u8 = 0x80;
 
 /// Why bytes cannot be decoded as a proof.
@@ -69,7 +58,7 @@ pub enum ShapeError {
     SkipLength {
         /// Skipped trits.
         skip: u8,
-        /// Depth of the node's slot.
+        /// Depth of the node's position.
         depth: u8,
     },
     /// The skipped trits are not packed five to a byte and padded with zeros.
@@ -78,7 +67,7 @@ pub enum ShapeError {
     /// Unknown bits in the flags.
     #[error("flags {0:#04x}")]
     Flags(u8),
-    /// A child that is flagged as present has the hash of an empty slot.
+    /// A child that is flagged as present has the hash of an empty position.
     #[error("a child that is present has the empty hash")]
     EmptyChild,
     /// A node has too few children. It needs two, or one if its skip has the maximum length.
@@ -144,29 +133,28 @@ impl Proof {
         if self.root_depth > root_depth_max {
             return Err(ShapeError::RootDepth(self.root_depth));
         }
-        let slot = check_levels(self.root_depth, &self.levels, self.end.below())?;
-        self.end.check_shape(slot)
+        let depth = check_levels(self.root_depth, &self.levels, self.end.below())?;
+        self.end.check_shape(depth)
     }
 }
 
-/// Checks the structure of `levels`, from the root's slot downwards. `below` describes the slot
-/// under the last level. Returns the depth of that slot.
+/// Checks the structure of `levels`, from the root's position downwards. `below` describes the
+/// position under the last level. Returns the depth of that position.
 pub(crate) fn check_levels(
     root_depth: u8,
     levels: &[Level],
     below: Below,
 ) -> Result<u8, ShapeError> {
-    let mut slot = root_depth;
+    let mut depth = root_depth;
     let mut levels = levels.iter().peekable();
     while let Some(level) = levels.next() {
-        check_skip(level.skip_len, slot)?;
-        level.check_children(slot, levels.peek().map_or(below, |next| Below::Inner(next.sum)))?;
-        slot = slot.saturating_add(level.skip_len).saturating_add(1);
+        check_skip(level.skip_len, depth)?;
+        level.check_children(depth, levels.peek().map_or(below, |next| Below::Inner(next.sum)))?;
+        depth = depth.saturating_add(level.skip_len).saturating_add(1);
     }
-    Ok(slot)
+    Ok(depth)
 }
 
-/// The kind and the sum of a level's child on the path.
 #[derive(Clone, Copy)]
 pub(crate) enum Below {
     Empty,
@@ -175,9 +163,7 @@ pub(crate) enum Below {
 }
 
 impl Level {
-    /// Checks that this level's node, at depth `slot`, has enough children, and that its sum is
-    /// consistent with that of its child `below`.
-    fn check_children(&self, slot: u8, below: Below) -> Result<(), ShapeError> {
+    fn check_children(&self, depth: u8, below: Below) -> Result<(), ShapeError> {
         let siblings = match &self.off_path {
             OffPath::Siblings(hashes) => present(hashes),
             // A midstate hides how many siblings are present. Assume two, so that the checks below
@@ -197,7 +183,7 @@ impl Level {
             Below::Inner(_) => false,
         };
         if has_too_few_children || (has_one_child && self.skip_len != SKIP_TRITS_MAX) {
-            return Err(ShapeError::FewChildren(slot));
+            return Err(ShapeError::FewChildren(depth));
         }
         let child = match below {
             Below::Empty => return Ok(()),
@@ -212,7 +198,6 @@ impl Level {
 }
 
 impl End {
-    /// Returns the kind and the sum of this end's node, against which the last level is checked.
     fn below(&self) -> Below {
         match self {
             Self::Empty => Below::Empty,
@@ -221,23 +206,21 @@ impl End {
         }
     }
 
-    /// Checks the skip and the number of children of a `Diverging` end at depth `slot`. Such an end
-    /// is an inner node whose skip differs from the key's path. Other ends need no check.
-    fn check_shape(&self, slot: u8) -> Result<(), ShapeError> {
+    /// Checks the skip and the number of children of a `Diverging` end at `depth`. Other ends
+    /// need no check.
+    fn check_shape(&self, depth: u8) -> Result<(), ShapeError> {
         let Self::Diverging { skip, children, .. } = self else {
             return Ok(());
         };
-        check_skip(skip.len, slot)?;
+        check_skip(skip.len, depth)?;
         match present(children) {
-            0 => Err(ShapeError::FewChildren(slot)),
-            1 if skip.len != SKIP_TRITS_MAX => Err(ShapeError::FewChildren(slot)),
+            0 => Err(ShapeError::FewChildren(depth)),
+            1 if skip.len != SKIP_TRITS_MAX => Err(ShapeError::FewChildren(depth)),
             _ => Ok(()),
         }
     }
 }
 
-/// Checks that a skip of `skip` trits at `depth` fits into a node, and leaves a trit of the path to
-/// branch on.
 pub(crate) fn check_skip(skip: u8, depth: u8) -> Result<(), ShapeError> {
     if skip > SKIP_TRITS_MAX || depth.saturating_add(skip) >= PATH_TRITS {
         return Err(ShapeError::SkipLength { skip, depth });
@@ -246,8 +229,6 @@ pub(crate) fn check_skip(skip: u8, depth: u8) -> Result<(), ShapeError> {
 }
 
 impl Level {
-    /// Appends the level's encoding: the skip's length, the flags, the sum, and then either the
-    /// hashes of the non-empty siblings or the midstate.
     pub(crate) fn write(&self, bytes: &mut Vec<u8>) {
         let flags = match &self.off_path {
             OffPath::Siblings(hashes) => flags(hashes),
@@ -261,7 +242,6 @@ impl Level {
         }
     }
 
-    /// Decodes a level that `write` has encoded. `check_levels` checks its structure later.
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let [skip_len, flags] = reader.array()?;
         let sum = reader.u64()?;
@@ -274,9 +254,6 @@ impl Level {
 }
 
 impl End {
-    /// Appends the end's encoding, which is a tag and the variant's fields. `Present` is the key's
-    /// own leaf. The other variants prove absence, by an empty slot, another key's leaf, or an
-    /// inner node whose skip differs from the key's path.
     fn write(&self, bytes: &mut Vec<u8>) {
         match self {
             Self::Empty => bytes.push(0),
@@ -304,7 +281,6 @@ impl End {
         }
     }
 
-    /// Decodes an end that `write` has encoded.
     fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
         match reader.u8()? {
             0 => Ok(Self::Empty),
@@ -335,26 +311,22 @@ impl End {
     }
 }
 
-/// A cursor over untrusted bytes.
 pub(crate) struct Reader<'a> {
     rest: &'a [u8],
 }
 
 impl<'a> Reader<'a> {
-    /// Creates a reader, refusing input that is longer than `max` bytes.
     pub(crate) fn new(bytes: &'a [u8], max: usize) -> Result<Self, DecodeError> {
         let got = bytes.len();
         if got > max { Err(DecodeError::TooLong { got, max }) } else { Ok(Self { rest: bytes }) }
     }
 
-    /// Consumes the next `len` bytes.
     pub(crate) fn bytes(&mut self, len: usize) -> Result<&'a [u8], DecodeError> {
         let (bytes, rest) = self.rest.split_at_checked(len).ok_or(DecodeError::Truncated)?;
         self.rest = rest;
         Ok(bytes)
     }
 
-    /// Consumes the next `N` bytes, and returns them as an array.
     pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {
         let (bytes, rest) = self.rest.split_first_chunk().ok_or(DecodeError::Truncated)?;
         self.rest = rest;
@@ -373,32 +345,26 @@ impl<'a> Reader<'a> {
         self.array().map(u64::from_le_bytes)
     }
 
-    /// Reads the hash of a child that is present, refusing the hash of an empty slot.
     pub(crate) fn child(&mut self) -> Result<Hash, DecodeError> {
         let hash = self.array()?;
         if hash == EMPTY_HASH { Err(ShapeError::EmptyChild.into()) } else { Ok(hash) }
     }
 
-    /// Checks that all bytes have been read.
     pub(crate) fn finish(self) -> Result<(), DecodeError> {
         let left = self.rest.len();
         if left > 0 { Err(DecodeError::Trailing { left }) } else { Ok(()) }
     }
 }
 
-/// Returns `len` if a value may have that many bytes, and fails otherwise.
 pub(crate) fn checked_len(len: u16) -> Result<u16, ShapeError> {
     if usize::from(len) > VALUE_BYTES_MAX { Err(ShapeError::ValueLength(len)) } else { Ok(len) }
 }
 
-/// Returns how many bytes represent a leaf's value of `value_len` bytes: the value itself if it is
-/// short, and otherwise its digest.
 fn content_bytes(value_len: u16) -> usize {
     let len = usize::from(value_len);
     if len > VALUE_INLINE_MAX { size_of::<Hash>() } else { len }
 }
 
-/// Reads the value or digest of a leaf whose value has `value_len` bytes, and pads it with zeros.
 fn read_content(value_len: u16, reader: &mut Reader<'_>) -> Result<Content, DecodeError> {
     let mut content = [0; VALUE_INLINE_MAX];
     let bytes = reader.bytes(content_bytes(value_len))?;
@@ -406,12 +372,10 @@ fn read_content(value_len: u16, reader: &mut Reader<'_>) -> Result<Content, Deco
     Ok(content)
 }
 
-/// Returns the number of bytes for `len` skipped trits, which are packed five to a byte.
 fn skip_bytes(len: u8) -> usize {
     usize::from(len.div_ceil(5))
 }
 
-/// Reads a skip's length and its packed trits, and checks that they are canonical.
 fn read_skip(reader: &mut Reader<'_>) -> Result<Skip, DecodeError> {
     let len = reader.u8()?;
     // The node's depth is not known yet, so this checks only the length. `End::check_shape` repeats
@@ -424,7 +388,6 @@ fn read_skip(reader: &mut Reader<'_>) -> Result<Skip, DecodeError> {
     if skip.is_canonical() { Ok(skip) } else { Err(ShapeError::SkipTrits.into()) }
 }
 
-/// Counts the children that are not empty.
 pub(crate) fn present(children: &[Hash]) -> usize {
     children.iter().filter(|hash| **hash != EMPTY_HASH).count()
 }
@@ -434,12 +397,10 @@ pub(crate) fn flags(children: &[Hash]) -> u8 {
     children.iter().rev().fold(0, |flags, hash| flags << 1 | u8::from(*hash != EMPTY_HASH))
 }
 
-/// Writes the hashes of the non-empty children, in order.
 fn write_children(children: &[Hash], bytes: &mut Vec<u8>) {
     children.iter().filter(|hash| **hash != EMPTY_HASH).for_each(|hash| bytes.extend(hash));
 }
 
-/// Reads the hashes of the children whose bits are set in `flags`. The other children are empty.
 fn read_children<const N: usize>(
     flags: u8,
     reader: &mut Reader<'_>,

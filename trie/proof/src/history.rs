@@ -1,13 +1,12 @@
-//! A shard's *history*: an append-only Merkle tree, with which old transactions can be proven
-//! against a recent header.
+//! A shard's history: an append-only Merkle tree, with which old transactions can be proven against
+//! a recent header.
 //!
 //! A replica appends one 32-byte entry per epoch, the digest of that epoch's transactions. This
 //! module treats the entries as opaque.
 //!
 //! [`History`] appends entries and computes the root while holding at most 48 hashes. Building
 //! proofs needs all nodes of the tree, which are read through [`HistoryNodes`]. [`HistoryLog`]
-//! keeps them in memory. An [`InclusionProof`] shows that an entry is in a history. A
-//! [`ConsistencyProof`] shows that a newer history begins with an older one.
+//! keeps them in memory.
 //!
 //! # Tree
 //!
@@ -16,8 +15,8 @@
 //!
 //! * `n = 0`: the tree's hash `H(D)` is 32 zero bytes;
 //! * `n = 1`: `H(D)` is keyed BLAKE3 of `d[0]` (32 bytes) under [`HISTORY_LEAF_KEY`];
-//! * `n > 1`: with `k` the largest power of two *below* `n`, `H(D)` is keyed BLAKE3 of the 64 bytes
-//!   `H(d[0..k]) ‖ H(d[k..n])` under [`HISTORY_NODE_KEY`].
+//! * `n > 1`: with `k` the largest power of two strictly below `n`, `H(D)` is keyed BLAKE3 of the
+//!   64 bytes `H(d[0..k]) ‖ H(d[k..n])` under [`HISTORY_NODE_KEY`].
 //!
 //! The two keys are the ASCII texts `smt-trie history leaf BLAKE3 k 1` and
 //! `smt-trie history node BLAKE3 k 1`. The commitment is the [`HistoryRoot`], which is the pair of
@@ -26,17 +25,17 @@
 //!
 //! # Proofs
 //!
-//! The *inclusion* proof of entry `m` in a history of `n` entries, with `m < n`, is
-//! `m (u64) · n (u64) · hashes`. The hashes are the RFC's `PATH(m, D)`, starting at the leaf:
+//! The [`InclusionProof`] of entry `m` in a history of `n` entries, with `m < n`, is `m (u64) · n
+//! (u64) · hashes`. The hashes are the RFC's `PATH(m, D)`, starting at the leaf:
 //!
 //! * `n = 1`: none;
 //! * otherwise, with `k` as above: `PATH(m, d[0..k])` and then `H(d[k..n])` if `m < k`, else
 //!   `PATH(m - k, d[k..n])` and then `H(d[0..k])`.
 //!
-//! The *consistency* proof of the first `m` of `n` entries, with `m <= n`, is
-//! `m (u64) · n (u64) · hashes`. There are no hashes if `m = 0`, since every history begins with
-//! the empty one. Otherwise they are the RFC's `PROOF(m, D) = SUBPROOF(m, D, true)`, where
-//! `SUBPROOF(m, D, whole)` is
+//! The [`ConsistencyProof`] of the first `m` of `n` entries, with `m <= n`, is `m (u64) · n (u64) ·
+//! hashes`. There are no hashes if `m = 0`, since every history begins with the empty one.
+//! Otherwise they are the RFC's `PROOF(m, D) = SUBPROOF(m, D, true)`, where `SUBPROOF(m, D, whole)`
+//! is
 //!
 //! * `m = n`: nothing if `whole`, else `H(D)`;
 //! * `m <= k`: `SUBPROOF(m, d[0..k], whole)` and then `H(d[k..n])`;
@@ -199,12 +198,10 @@ impl BorshDeserialize for History {
     }
 }
 
-/// Hashes an entry into a leaf of the tree.
 fn leaf_hash(entry: &Hash) -> Hash {
     *blake3::keyed_hash(HISTORY_LEAF_KEY, entry).as_bytes()
 }
 
-/// Computes an inner node's hash from the hashes of its two children.
 fn node_hash(left: &Hash, right: &Hash) -> Hash {
     let mut both = [0; 64];
     both.split_at_mut(32).0.copy_from_slice(left);
@@ -212,14 +209,11 @@ fn node_hash(left: &Hash, right: &Hash) -> Hash {
     *blake3::keyed_hash(HISTORY_NODE_KEY, &both).as_bytes()
 }
 
-/// Combines `peaks`, given in descending order of size, into the tree's hash. Each peak is the left
-/// child of a node whose right child combines all later peaks.
 fn combine_peaks(peaks: impl DoubleEndedIterator<Item = Hash>) -> Hash {
     peaks.rev().reduce(|right, left| node_hash(&left, &right)).unwrap_or(HistoryRoot::EMPTY.hash)
 }
 
-/// Converts a count to `usize`. This saturates only on platforms with fewer than 32 bits, which
-/// cannot hold a trie anyway.
+/// Saturates only on platforms with fewer than 32 bits, which cannot hold a trie anyway.
 fn usize_of_u32(count: u32) -> usize {
     usize::try_from(count).unwrap_or(usize::MAX)
 }

@@ -1,5 +1,5 @@
 //! Fast BLAKE3 for the 128-byte preimages of trie nodes: one at a time, many in parallel with SIMD,
-//! or resumed from the state after the first half (the *midstate*).
+//! or resumed from a [`Midstate`].
 //!
 //! In BLAKE3's terms, a preimage is one chunk of two 64-byte blocks, so it takes two compressions.
 //! This crate calls the whole preimage a `Block`, and each 64 bytes a `Half`. Batches use the
@@ -41,13 +41,10 @@ const IV: [u32; 8] = [
     0x1F83_D9AB,
     0x5BE0_CD19,
 ];
-// Flags of the compression function, as the BLAKE3 specification defines them.
 const CHUNK_START: u8 = 1;
 const CHUNK_END: u8 = 2;
 const ROOT: u8 = 8;
 
-/// The number of preimages per call of `hash_many`. Their references are kept in an array on the
-/// stack.
 const GROUP: usize = 64;
 
 /// Hashes many preimages, writing the hash of `blocks[i]` to `hashes[i]`. If one slice is longer,
@@ -58,7 +55,6 @@ pub fn hash_blocks(blocks: &[Block], hashes: &mut [Hash]) {
     hash_blocks_on(Platform::detect(), blocks, hashes);
 }
 
-/// Implements `hash_blocks` with the SIMD instruction set `platform`.
 fn hash_blocks_on(platform: Platform, blocks: &[Block], hashes: &mut [Hash]) {
     for (blocks, hashes) in blocks.chunks(GROUP).zip(hashes.chunks_mut(GROUP)) {
         let count = blocks.len().min(hashes.len());
@@ -109,7 +105,6 @@ pub(crate) fn finish(midstate: &Midstate, second: &Half) -> Hash {
     to_bytes(&state)
 }
 
-/// Converts a chaining value to little-endian bytes.
 fn to_bytes(state: &[u32; 8]) -> [u8; 32] {
     let mut bytes = [0; 32];
     for (bytes, word) in bytes.as_chunks_mut().0.iter_mut().zip(state) {

@@ -1,5 +1,5 @@
-//! Converts a key to its *path*, the sequence of base-3 digits (*trits*) that leads to the key in
-//! the ternary trie.
+//! Converts a key to its [path](crate#key-path), the sequence of trits that leads to the key in the
+//! ternary trie.
 //!
 //! The path is the first 162 trits of the fraction key / 2^256. Multiplying a fraction by 3^n moves
 //! its next n trits into the integer part. So the conversion needs only exact integer
@@ -25,11 +25,8 @@ pub const LEADING_TRITS: u8 = 40;
 /// The length of an encoded path, in bytes.
 pub const PATH_BYTES: usize = 48;
 
-/// The number of trits that one step of the conversion yields.
 const STEP_TRITS: u32 = LEADING_TRITS as u32;
-/// The factor by which one step multiplies the fraction.
 const STEP: u64 = 3u64.pow(STEP_TRITS);
-/// The number of trits that remain after four steps of 40.
 const LAST_TRITS: u32 = PATH_TRITS as u32 - 4 * STEP_TRITS;
 
 /// Maps each five-trit number to its trits at two bits each, with the first trit in the highest
@@ -117,7 +114,7 @@ impl KeyPath {
     /// Keeps the first `len` trits and sets the rest to zero. The result is the smallest path with
     /// that prefix.
     #[must_use]
-    pub fn head(&self, len: u8) -> Self {
+    pub fn prefix(&self, len: u8) -> Self {
         let mut words = self.words;
         for (i, word) in (0u8..).zip(&mut words) {
             *word &= match len.saturating_sub(i * 32) {
@@ -161,7 +158,7 @@ impl KeyPath {
         let path = Self { words };
         // No pair of bits may be 0b11, and the padding after the last trit must be zero.
         let are_trits = words.iter().all(|word| word & (word >> 1) & 0x5555_5555_5555_5555 == 0);
-        (are_trits && path.head(PATH_TRITS) == path).then_some(path)
+        (are_trits && path.prefix(PATH_TRITS) == path).then_some(path)
     }
 
     /// Whether trits `from..to` of two paths are equal.
@@ -259,11 +256,11 @@ mod tests {
         fn heads_trits_and_bytes(key: Key, len in 0u8..200, trit in 0u8..3) {
             let path = KeyPath::new(&key);
             prop_assert_eq!(KeyPath::from_bytes(&path.to_bytes()), Some(path));
-            let head = trits(&path)
+            let prefix = trits(&path)
                 .into_iter()
                 .enumerate()
                 .map(|(i, t)| if i < usize::from(len) { t } else { 0 });
-            prop_assert_eq!(trits(&path.head(len)), head.collect::<Vec<_>>());
+            prop_assert_eq!(trits(&path.prefix(len)), prefix.collect::<Vec<_>>());
             let mut changed = trits(&path);
             if let Some(position) = changed.get_mut(usize::from(len)) {
                 *position = trit;

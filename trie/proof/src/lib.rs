@@ -1,4 +1,4 @@
-//! The format of the ternary Merkle *sum* trie over BLAKE3, with its proofs and their verification.
+//! The format of the ternary Merkle sum trie over BLAKE3, with its proofs and their verification.
 //!
 //! A trie maps 32-byte keys to a value (0 to [`VALUE_BYTES_MAX`] bytes) and a sum (u64). Its
 //! [`Root`] commits to all entries and to the total of their sums. The root depends only on the
@@ -23,18 +23,18 @@
 //!
 //! # Structure
 //!
-//! A *slot* at depth `p` is the position in the trie of all keys that begin with the same `p`
-//! trits. The depth of the root's slot, the *root depth*, is chosen when the trie is created, and
-//! all keys of the trie share that many trits. It is 0 for a whole network, and h for a shard whose
-//! address has h trits.
+//! A *position* at depth `p` stands for all keys that begin with the same `p` trits. The depth of
+//! the root's position, the *root depth*, is chosen when the trie is created, and all keys of the
+//! trie share that many trits. It is 0 for a whole network, and h for a shard whose address has h
+//! trits.
 //!
-//! The content of a slot at depth `p` depends on how many keys it has:
+//! The content of a position at depth `p` depends on how many keys it has:
 //!
-//! * no key: the slot is *empty*, its hash is 32 zero bytes and its sum 0;
-//! * one key: the slot holds a *leaf*;
-//! * more: with `L` the number of trits, from trit `p` on, that all of them share, the slot holds
-//!   an *inner node* with a skip of `s = min(L, 105)` trits, those at `p .. p + s`. Trit `p + s`
-//!   then leads each key to one of three child slots at depth `p + s + 1`.
+//! * no key: the position is empty, its hash is 32 zero bytes and its sum 0;
+//! * one key: the position holds a leaf;
+//! * more: with `L` the number of trits, from trit `p` on, that all of them share, the position
+//!   holds an inner node with a *skip* of `s = min(L, 105)` trits, those at `p .. p + s`. Trit `p +
+//!   s` then leads each key to one of three child positions at depth `p + s + 1`.
 //!
 //! A node has room for 105 skipped trits. If `L` is larger, the rule yields a *chain*: a node whose
 //! only child is another inner node. No other node has just one child. For example, two keys that
@@ -51,7 +51,7 @@
 //! | 32..64 | hash of child 1 | content: the value, zeros after it, |
 //! | 64..96 | hash of child 2 | or the value's digest and 32 zero bytes |
 //! | 96 | tag 1 | tag 2 |
-//! | 97 | depth `p` of its slot | depth `p` of its slot |
+//! | 97 | depth `p` of its position | depth `p` of its position |
 //! | 98 | `s`, skipped trits, 0 to 105 | zero |
 //! | 99..107 | sum (u64): the children's sums added | sum (u64) |
 //! | 107..128 | skipped trits: 21 bytes, five a byte | value's length (u16), then 19 zero bytes |
@@ -60,7 +60,7 @@
 //! beyond `s` count as 0. A leaf holds a value of at most 64 bytes directly. For a longer value it
 //! holds the digest, which is BLAKE3 in keyed mode with key [`VALUE_DIGEST_KEY`]. Sums are u64 and
 //! never wrap: an update whose total does not fit is refused. The empty trie's root is the empty
-//! slot's: 32 zero bytes, sum 0.
+//! position's: 32 zero bytes, sum 0.
 //!
 //! # Proof encoding
 //!
@@ -68,19 +68,19 @@
 //! root side first: `s (u8), flags (u8), sum (u64), hashes`. The key's trit at which the node
 //! branches decides its form:
 //!
-//! * trit 0 or 1, *siblings*: the children off the path, in child order; bit 0 of the flags says
-//!   that the first is not empty, bit 1 the second; only non-empty ones follow, 32 bytes each;
+//! * trit 0 or 1, siblings: the children off the path, in child order; bit 0 of the flags says that
+//!   the first is not empty, bit 1 the second; only non-empty ones follow, 32 bytes each;
 //! * trit 2, *midstate*: flags 0x80 and 32 bytes, BLAKE3's chaining value (eight u32) after the
 //!   first 64 bytes of the node's preimage, which are children 0 and 1:
 //!   `compress(IV, block, counter 0, length 64, CHUNK_START)`. The verifier resumes from that
 //!   state: `compress(midstate, bytes 64..128, 0, 64, CHUNK_END | ROOT)` is the node's hash. This
 //!   form saves 32 bytes in the proof and one compression in its verification.
 //!
-//! The *end* is the content of the slot that the levels lead to:
+//! The *end* is the content of the position that the levels lead to:
 //!
 //! | tag (u8) | end | body |
 //! | --- | --- | --- |
-//! | 0 | empty slot: absence | nothing |
+//! | 0 | empty position: absence | nothing |
 //! | 1 | the key's leaf: inclusion | sum (u64), length (u16), value |
 //! | 2 | another key's leaf: absence | its key, sum (u64), length (u16), value; its digest if longer than 64 bytes |
 //! | 3 | inner node whose skip the key leaves: absence | `s` (u8), `ceil(s / 5)` bytes of skipped trits, flags (u8, bits 0 to 2: children), sum (u64), non-empty children |
@@ -156,7 +156,7 @@ pub use node::{
     Content, EMPTY_HASH, SKIP_TRITS_MAX, Skip, TAG_INNER, TAG_LEAF, VALUE_BYTES_MAX,
     VALUE_DIGEST_KEY, VALUE_INLINE_MAX, content, inner_block, leaf_block,
 };
-pub use nodes::{InnerNode, LeafNode, Nodes, Slot};
+pub use nodes::{InnerNode, LeafNode, Nodes, Position};
 pub use proof::{Proof, ProofError, VerifiedEntry};
 pub use prove::prove;
 pub use root::{ROOT_DEPTH_MAX, Root};

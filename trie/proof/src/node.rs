@@ -1,14 +1,9 @@
-//! Builds the 128-byte preimages that are hashed for trie nodes. The trie and the verifiers of its
-//! proofs share this code. The crate header specifies the layout.
+//! Builds the 128-byte preimages that are hashed for trie nodes. The [crate header](crate#hashes)
+//! specifies the layout.
 //!
-//! A preimage is called a *block*. A *slot* is a position in the trie, at a depth that is counted
-//! in trits (base-3 digits). An inner node's *skip* is the run of trits that all keys below it
-//! share before it branches.
-//!
-//! BLAKE3 compresses a block in two halves of 64 bytes. Its state after the first half is the
-//! *midstate*. For an inner node, the first half (the *head*) has the hashes of children 0 and 1.
-//! The second half (the *tail*) has the hash of child 2, a tag, the depth, the skip, and the sum of
-//! the amounts in all leaves below.
+//! BLAKE3 compresses a block in two halves of 64 bytes. For an inner node, the first half has the
+//! hashes of children 0 and 1. The second half, or tail, has the hash of child 2, a tag, the depth,
+//! the skip and the sum.
 
 #![allow(
     clippy::indexing_slicing,
@@ -25,7 +20,7 @@ use crate::{Hash, Key};
 pub const VALUE_BYTES_MAX: usize = 1024;
 /// The maximum number of trits that one inner node skips. They fill 21 bytes at five trits each.
 pub const SKIP_TRITS_MAX: u8 = 105;
-/// Hash of the empty slot and of the empty trie.
+/// Hash of the empty position and of the empty trie.
 pub const EMPTY_HASH: Hash = [0; 32];
 /// Tag of an inner node, byte 96 of its preimage.
 pub const TAG_INNER: u8 = 1;
@@ -37,14 +32,12 @@ pub const VALUE_INLINE_MAX: usize = 64;
 /// Key of the keyed BLAKE3 that digests values: 32 ASCII bytes.
 pub const VALUE_DIGEST_KEY: &[u8; 32] = b"smt-trie leaf value BLAKE3 key 1";
 
-/// The number of bytes that a preimage reserves for the skipped trits.
 pub(crate) const SKIP_BYTES: usize = 21;
 
 // A skip of more than `SKIP_TRITS_MAX` trits is split over several nodes. This asserts that two
 // nodes always suffice: what remains of a path after the first node fits into the second.
 const _: () = assert!(PATH_TRITS - (SKIP_TRITS_MAX + 1) <= SKIP_TRITS_MAX);
 
-/// An all-zero preimage, to be filled in.
 pub(crate) const EMPTY_BLOCK: Block = [0; NODE_BYTES];
 
 /// The trits that an inner node skips: their number, and the trits packed five to a byte and padded
@@ -93,7 +86,6 @@ impl Skip {
     pub(crate) fn is_canonical(&self) -> bool {
         let len = usize::from(self.len);
         self.packed.iter().enumerate().all(|(i, &byte)| {
-            // Count the trits of this byte that are in use. The others must be zero.
             let used = len.saturating_sub(5 * i);
             match used {
                 0 => byte == 0,
@@ -104,8 +96,6 @@ impl Skip {
     }
 }
 
-/// Writes the trits `from .. from + len` of `path` into `packed`, five to a byte, and pads them
-/// with zeros.
 #[inline]
 pub(crate) fn pack_trits(path: &KeyPath, from: u8, len: u8, packed: &mut [u8; SKIP_BYTES]) {
     *packed = [0; SKIP_BYTES];
@@ -117,23 +107,21 @@ pub(crate) fn pack_trits(path: &KeyPath, from: u8, len: u8, packed: &mut [u8; SK
 /// Weight of each of the five trits of a byte.
 const POWERS: [u8; 5] = [81, 27, 9, 3, 1];
 
-/// Builds the preimage of an inner node at depth `slot`.
+/// Builds the preimage of an inner node at `depth`.
 #[inline]
-pub fn inner_block(slot: u8, skip: &Skip, children: &[Hash; 3], sum: u64) -> Block {
+pub fn inner_block(depth: u8, skip: &Skip, children: &[Hash; 3], sum: u64) -> Block {
     let mut block = EMPTY_BLOCK;
-    write_inner_head(&mut block, &children[0], &children[1]);
-    *second_half_mut(&mut block) = inner_tail(slot, skip, &children[2], sum);
+    write_first_half(&mut block, &children[0], &children[1]);
+    *second_half_mut(&mut block) = inner_tail(depth, skip, &children[2], sum);
     block
 }
 
-/// Writes the first half of an inner node's preimage.
 #[inline]
-pub(crate) fn write_inner_head(block: &mut Block, child_0: &Hash, child_1: &Hash) {
+pub(crate) fn write_first_half(block: &mut Block, child_0: &Hash, child_1: &Hash) {
     block[..32].copy_from_slice(child_0);
     block[32..64].copy_from_slice(child_1);
 }
 
-/// Returns the last 64 bytes of a preimage.
 #[inline]
 pub(crate) fn second_half(block: &Block) -> &Half {
     &block.as_chunks().0[1]
@@ -144,8 +132,6 @@ pub(crate) fn second_half_mut(block: &mut Block) -> &mut Half {
     &mut block.as_chunks_mut().0[1]
 }
 
-/// Computes the BLAKE3 midstate over children 0 and 1, which a proof carries in their place if its
-/// path leads to child 2.
 pub(crate) fn midstate(child_0: &Hash, child_1: &Hash) -> Midstate {
     let mut first = [0; 64];
     first[..32].copy_from_slice(child_0);
@@ -153,11 +139,10 @@ pub(crate) fn midstate(child_0: &Hash, child_1: &Hash) -> Midstate {
     kernel::midstate(&first)
 }
 
-/// Builds the second half of an inner node's preimage. `child` is the hash of child 2.
 #[inline]
-fn inner_tail(slot: u8, skip: &Skip, child: &Hash, sum: u64) -> Half {
+fn inner_tail(depth: u8, skip: &Skip, child: &Hash, sum: u64) -> Half {
     let mut tail = [0; 64];
-    *write_inner_tail(&mut tail, slot, skip.len, child, sum) = skip.packed;
+    *write_inner_tail(&mut tail, depth, skip.len, child, sum) = skip.packed;
     tail
 }
 
@@ -166,14 +151,14 @@ fn inner_tail(slot: u8, skip: &Skip, child: &Hash, sum: u64) -> Half {
 #[inline]
 pub(crate) fn write_inner_tail<'a>(
     tail: &'a mut Half,
-    slot: u8,
+    depth: u8,
     skip_len: u8,
     child: &Hash,
     sum: u64,
 ) -> &'a mut [u8; SKIP_BYTES] {
     tail[..32].copy_from_slice(child);
     tail[32] = TAG_INNER;
-    tail[33] = slot;
+    tail[33] = depth;
     tail[34] = skip_len;
     tail[35..43].copy_from_slice(&sum.to_le_bytes());
     tail.last_chunk_mut().expect("a skip is shorter than half a preimage")
@@ -200,14 +185,14 @@ pub fn content(value: &[u8]) -> Content {
     content
 }
 
-/// Builds the preimage of a leaf at depth `slot`. `value_len` is the value's length in bytes.
+/// Builds the preimage of a leaf at `depth`. `value_len` is the value's length in bytes.
 #[inline]
-pub fn leaf_block(slot: u8, key: &Key, content: &Content, value_len: u16, sum: u64) -> Block {
+pub fn leaf_block(depth: u8, key: &Key, content: &Content, value_len: u16, sum: u64) -> Block {
     let mut block = [0; NODE_BYTES];
     block[..32].copy_from_slice(key);
     block[32..96].copy_from_slice(content);
     block[96] = TAG_LEAF;
-    block[97] = slot;
+    block[97] = depth;
     block[99..107].copy_from_slice(&sum.to_le_bytes());
     block[107..109].copy_from_slice(&value_len.to_le_bytes());
     block

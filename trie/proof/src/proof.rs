@@ -1,13 +1,4 @@
-//! Verifies proofs that a key is in the Merkle sum trie, or is absent. A client needs only the
-//! trie's root for this. Each key has a value and an amount, its *sum*, and each inner node has the
-//! total of the sums below it.
-//!
-//! A key's *path* is the key written in trits (base-3 digits). Each inner node *skips* the trits
-//! that all keys below it share. The next trit, the *turn*, selects one of its three children.
-//!
-//! A proof lists the inner nodes on the key's path, called *levels*. It finishes with its *end*:
-//! the content of the *slot* (position in the trie) that the levels lead to. A number called `slot`
-//! is that position's depth in trits. A `Block` is the 128-byte preimage of a node's hash.
+//! Verifies [proofs](crate#proof-encoding) that a key is in the Merkle sum trie, or is absent.
 //!
 //! A [`Proof`] comes only from [`crate::prove`] or [`Proof::decode`], so its structure is always
 //! canonical. As `codec.rs` checks, skips and depths are in range, no child's sum exceeds its
@@ -20,7 +11,7 @@ use crate::kernel::{self, Block, Midstate, block_hash};
 use crate::key_path::KeyPath;
 use crate::node::{
     Content, EMPTY_BLOCK, Skip, content, inner_block, leaf_block, pack_trits, second_half,
-    second_half_mut, write_inner_head, write_inner_tail,
+    second_half_mut, write_first_half, write_inner_tail,
 };
 use crate::{EMPTY_HASH, Hash, Key, Root};
 
@@ -29,10 +20,7 @@ use crate::{EMPTY_HASH, Hash, Key, Root};
 /// Its content is untrusted until [`Proof::verify`] returns a [`VerifiedEntry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proof {
-    /// The depth of the trie's root, which is the length of the prefix that all its keys must
-    /// share.
     pub(crate) root_depth: u8,
-    /// Inner nodes on the key's path, root side first.
     pub(crate) levels: Vec<Level>,
     pub(crate) end: End,
 }
@@ -56,9 +44,9 @@ pub(crate) enum OffPath {
     Midstate(Midstate),
 }
 
-/// The content of the slot that the levels lead to. `Present` proves inclusion. The others prove
-/// absence: the slot is empty, holds another key's leaf, or holds an inner node whose skip differs
-/// from the key's path.
+/// The content of the position that the levels lead to. `Present` proves inclusion. The others
+/// prove absence: the position is empty, holds another key's leaf, or holds an inner node whose
+/// skip differs from the key's path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum End {
     Empty,
@@ -84,22 +72,22 @@ pub enum ProofError {
     },
     /// A level has sibling hashes although the key's path requires `OffPath::Midstate`, or the
     /// other way round.
-    #[error("the level at depth {depth} has the form of another turn")]
+    #[error("the level at depth {depth} has the form of another child")]
     LevelForm {
-        /// Depth of the node's slot.
+        /// Depth of the node's position.
         depth: u8,
     },
     /// The leaf that is to prove absence has the queried key itself, or a key that does not belong
-    /// in that slot.
+    /// in that position.
     #[error("the other leaf, at depth {depth}, cannot show that the key is absent")]
     OtherLeafUnfit {
-        /// Depth of the leaf's slot.
+        /// Depth of the leaf's position.
         depth: u8,
     },
     /// The inner node that is to prove absence has a skip that matches the key's path.
     #[error("the skip at depth {depth} does not part from the key")]
     NotDiverging {
-        /// Depth of the node's slot.
+        /// Depth of the node's position.
         depth: u8,
     },
 }
@@ -151,13 +139,13 @@ impl Proof {
     /// [`ProofError`] if anything was altered, or belongs to another key or root.
     pub fn verify(&self, root: &Root, key: &Key) -> Result<VerifiedEntry, ProofError> {
         let path = KeyPath::new(key);
-        // Decoding has checked that the depth is at most 162, so `slot_below` cannot saturate.
-        let slot = Level::slot_below(&self.levels, self.root_depth);
-        self.end.check(self.root_depth, slot, key, &path)?;
+        // Decoding has checked that the depth is at most 162, so `depth_below` cannot saturate.
+        let depth = Level::depth_below(&self.levels, self.root_depth);
+        self.end.check(self.root_depth, depth, key, &path)?;
         let mut block = EMPTY_BLOCK;
-        let has_node = self.end.write_block(slot, key, &mut block);
+        let has_node = self.end.write_block(depth, key, &mut block);
         let hash = if has_node { block_hash(&block) } else { EMPTY_HASH };
-        let hash = Level::climb(&self.levels, slot, &path, hash)?;
+        let hash = Level::climb(&self.levels, depth, &path, hash)?;
         let sum = self.levels.first().map_or(self.end.sum(), |top| top.sum);
         let got = Root { hash, sum };
         if got != *root {
@@ -168,27 +156,25 @@ impl Proof {
 }
 
 impl Level {
-    /// Returns the depth of the slot below the last of `levels`, given that the first is at depth
-    /// `slot`.
-    pub(crate) fn slot_below(levels: &[Self], slot: u8) -> u8 {
+    pub(crate) fn depth_below(levels: &[Self], depth: u8) -> u8 {
         levels
             .iter()
-            .fold(slot, |slot, level| slot.saturating_add(level.skip_len).saturating_add(1))
+            .fold(depth, |depth, level| depth.saturating_add(level.skip_len).saturating_add(1))
     }
 
     /// Hashes up through `levels` along `path`, and returns the hash of the topmost level's node.
-    /// `slot` and `hash` are the depth and the hash of the slot below the last level.
+    /// `depth` and `hash` are the depth and the hash of the position below the last level.
     pub(crate) fn climb(
         levels: &[Self],
-        slot: u8,
+        depth: u8,
         path: &KeyPath,
         hash: Hash,
     ) -> Result<Hash, ProofError> {
         let mut block = EMPTY_BLOCK;
-        let (mut slot, mut hash) = (slot, hash);
+        let (mut depth, mut hash) = (depth, hash);
         for level in levels.iter().rev() {
-            slot = level.slot_above(slot);
-            hash = match level.write_block(slot, path, &hash, &mut block)? {
+            depth = level.depth_above(depth);
+            hash = match level.write_block(depth, path, &hash, &mut block)? {
                 None => block_hash(&block),
                 Some(midstate) => kernel::finish(midstate, second_half(&block)),
             };
@@ -196,87 +182,84 @@ impl Level {
         Ok(hash)
     }
 
-    /// Returns the depth of this level's slot, given that its children are at depth `below`.
-    pub(crate) fn slot_above(&self, below: u8) -> u8 {
+    pub(crate) fn depth_above(&self, below: u8) -> u8 {
         below.saturating_sub(self.skip_len).saturating_sub(1)
     }
 
-    /// Writes the preimage of this level's node into `block`. The node is at depth `slot` on
+    /// Writes the preimage of this level's node into `block`. The node is at `depth` on
     /// `path`, and `on_path` is the hash of its child on that path.
     ///
     /// If the path leads to child 0 or 1, the level must have sibling hashes. The whole preimage is
     /// then written, and the result is `None`.
     ///
-    /// If the path leads to child 2, the level must have a midstate, which is BLAKE3's state after
-    /// the first half of the preimage. Only the second half is then written, and the midstate is
-    /// returned so that the caller can resume hashing from it.
+    /// If the path leads to child 2, the level must have a midstate. Only the second half is then
+    /// written, and the midstate is returned so that the caller can resume hashing from it.
     fn write_block(
         &self,
-        slot: u8,
+        depth: u8,
         path: &KeyPath,
         on_path: &Hash,
         block: &mut Block,
     ) -> Result<Option<&Midstate>, ProofError> {
-        let turn = path.trit(slot.saturating_add(self.skip_len));
+        let child_index = path.trit(depth.saturating_add(self.skip_len));
         let (last, midstate) = match &self.off_path {
-            OffPath::Siblings([first, second]) if turn < 2 => {
-                let (a, b) = if turn == 0 { (on_path, first) } else { (first, on_path) };
-                write_inner_head(block, a, b);
+            OffPath::Siblings([first, second]) if child_index < 2 => {
+                let (a, b) = if child_index == 0 { (on_path, first) } else { (first, on_path) };
+                write_first_half(block, a, b);
                 (second, None)
             }
-            OffPath::Midstate(midstate) if turn == 2 => (on_path, Some(midstate)),
-            _ => return Err(ProofError::LevelForm { depth: slot }),
+            OffPath::Midstate(midstate) if child_index == 2 => (on_path, Some(midstate)),
+            _ => return Err(ProofError::LevelForm { depth }),
         };
-        // Write the second half, with `last` as child 2. That leaves a gap for the skipped trits,
-        // which `pack_trits` fills from the key's path.
-        let skip = write_inner_tail(second_half_mut(block), slot, self.skip_len, last, self.sum);
-        pack_trits(path, slot, self.skip_len, skip);
+        // The second half has a gap for the skipped trits, which `pack_trits` fills from the key's
+        // path.
+        let skip = write_inner_tail(second_half_mut(block), depth, self.skip_len, last, self.sum);
+        pack_trits(path, depth, self.skip_len, skip);
         Ok(midstate)
     }
 }
 
 impl End {
-    /// Checks that this end, in the slot at depth `slot`, can prove anything about `key`. If the
-    /// end is another key's leaf, that key must share `path` down to the slot. If it is an inner
+    /// Checks that this end, in the position at `depth`, can prove anything about `key`. If the end
+    /// is another key's leaf, that key must share `path` down to the position. If it is an inner
     /// node, its skip must differ from `path`.
-    fn check(&self, root_depth: u8, slot: u8, key: &Key, path: &KeyPath) -> Result<(), ProofError> {
+    fn check(
+        &self,
+        root_depth: u8,
+        depth: u8,
+        key: &Key,
+        path: &KeyPath,
+    ) -> Result<(), ProofError> {
         match self {
             Self::Empty | Self::Present { .. } => Ok(()),
             Self::OtherLeaf { key: other, .. } => {
-                let is_other_key_in_slot =
-                    other != key && KeyPath::new(other).agrees(path, root_depth, slot);
-                if is_other_key_in_slot {
-                    Ok(())
-                } else {
-                    Err(ProofError::OtherLeafUnfit { depth: slot })
-                }
+                let is_other_key_here =
+                    other != key && KeyPath::new(other).agrees(path, root_depth, depth);
+                if is_other_key_here { Ok(()) } else { Err(ProofError::OtherLeafUnfit { depth }) }
             }
             Self::Diverging { skip, .. } => {
-                let diverges = Skip::of_path(path, slot, skip.len) != *skip;
-                if diverges { Ok(()) } else { Err(ProofError::NotDiverging { depth: slot }) }
+                let diverges = Skip::of_path(path, depth, skip.len) != *skip;
+                if diverges { Ok(()) } else { Err(ProofError::NotDiverging { depth }) }
             }
         }
     }
 
-    /// Writes the preimage of this end's node, for the slot at depth `slot` on the path of `key`.
-    /// Returns `false` if the slot is empty.
-    fn write_block(&self, slot: u8, key: &Key, block: &mut Block) -> bool {
+    fn write_block(&self, depth: u8, key: &Key, block: &mut Block) -> bool {
         *block = match self {
             Self::Empty => return false,
             Self::Present { value, sum } => {
                 // The conversion cannot fail, because a value has at most 1,024 bytes.
                 let value_len = u16::try_from(value.len()).unwrap_or(u16::MAX);
-                leaf_block(slot, key, &content(value), value_len, *sum)
+                leaf_block(depth, key, &content(value), value_len, *sum)
             }
             Self::OtherLeaf { key, content, value_len, sum } => {
-                leaf_block(slot, key, content, *value_len, *sum)
+                leaf_block(depth, key, content, *value_len, *sum)
             }
-            Self::Diverging { skip, sum, children } => inner_block(slot, skip, children, *sum),
+            Self::Diverging { skip, sum, children } => inner_block(depth, skip, children, *sum),
         };
         true
     }
 
-    /// Returns the sum of this end's node, or 0 for an empty slot.
     fn sum(&self) -> u64 {
         match self {
             Self::Empty => 0,
@@ -286,7 +269,6 @@ impl End {
         }
     }
 
-    /// Returns the key's value and sum, or `None` if this end proves absence.
     fn entry(&self) -> Option<(Vec<u8>, u64)> {
         match self {
             Self::Present { value, sum } => Some((value.clone(), *sum)),

@@ -1,9 +1,9 @@
-//! The root of a trie, which commits to its whole content. Proofs are verified against it.
+//! The root of a trie, which commits to its whole content.
 
 use crate::{EMPTY_HASH, Hash, PATH_TRITS};
 
 /// The maximum depth of a trie's root. All keys of a trie with root depth d share their first d
-/// trits (base-3 digits), so this limit leaves one trit in which they can differ.
+/// trits, so this limit leaves one trit in which they can differ.
 pub const ROOT_DEPTH_MAX: u8 = PATH_TRITS - 1;
 
 /// The commitment to a trie's content: the hash of its root node, and the sum of all its leaves.

@@ -1,19 +1,9 @@
-//! Looks up and iterates over the keys of a *partition*, the subtree of the trie that holds all
-//! keys with one prefix. A read sees either the current state, or a *version*: the state that was
-//! retained for an earlier epoch.
-//!
-//! A *cell* is a leaf or an inner node in memory. Before a cell changes, its old content is
-//! appended to a log (see `past.rs`), and the cell's *stamp* is set to that position in the log.
-//! Nodes and leaves have separate logs. A version is identified by its *moments*, the positions
-//! that the two logs had reached when it was retained.
-//!
-//! A key's *path* is the key written in trits (base-3 digits). An inner node skips the trits that
-//! all keys below it share, and branches on the trit at index `branch`. That trit's value, the
-//! *turn*, is the index of the child.
+//! Looks up and iterates over the keys of a [partition](super), in its current state or in a
+//! retained version.
 
-#![allow(clippy::indexing_slicing, reason = "turns are 0 to 2")]
+#![allow(clippy::indexing_slicing, reason = "child indices are 0 to 2")]
 
-use super::{Apex, Partition, turn};
+use super::{Apex, Partition, child_index};
 use crate::cell::{LeafCell, NodeCell, Ref, Target};
 use crate::entry::Entry;
 use crate::past::{Moment, Moments};
@@ -55,7 +45,6 @@ impl Partition {
         leaf
     }
 
-    /// Returns a leaf's value, whether it is stored in the cell or, being long, outside it.
     pub(crate) fn value<'a>(&'a self, leaf: &'a LeafCell) -> &'a [u8] {
         leaf.value(&self.long)
     }
@@ -66,22 +55,22 @@ impl Partition {
     pub(crate) fn path_below(&self, node: &NodeCell, moments: Moments) -> KeyPath {
         let mut node = node;
         loop {
-            let turn = node.turns().next().expect("inner nodes have children");
-            match node.children[turn].target() {
+            let child_index = node.child_indices().next().expect("inner nodes have children");
+            match node.children[child_index].target() {
                 Target::Leaf(leaf) => return KeyPath::new(&self.leaf_at(leaf, moments.leaves).key),
                 Target::Node(below) => node = self.node_at(below, moments.nodes),
-                Target::Nothing => unreachable!("`turns` names children that are there"),
+                Target::Nothing => unreachable!("`child_indices` names children that are there"),
             }
         }
     }
 
-    /// Looks up `key` in the subtree `at` of the version at `moments`. `head` is the key's first 40
-    /// trits.
+    /// Looks up `key` in the subtree `at` of the version at `moments`. `leading` is the key's first
+    /// 40 trits.
     pub(crate) fn find(
         &self,
         mut at: Ref,
         key: &Key,
-        head: u64,
+        leading: u64,
         moments: Moments,
     ) -> Option<&LeafCell> {
         // The skipped trits need no check, because the leaf's full key is compared at the end. The
@@ -95,13 +84,12 @@ impl Partition {
                 }
                 Target::Node(node) => {
                     let node = self.node_at(node, moments.nodes);
-                    at = node.children[turn(key, head, node.branch)];
+                    at = node.children[child_index(key, leading, node.branch)];
                 }
             }
         }
     }
 
-    /// Returns the greatest key in the subtree `at` of the version at `moments`.
     fn last_key(&self, mut at: Ref, moments: Moments) -> Option<&Key> {
         loop {
             match at.target() {
@@ -109,14 +97,12 @@ impl Partition {
                 Target::Leaf(leaf) => return Some(&self.leaf_at(leaf, moments.leaves).key),
                 Target::Node(node) => {
                     let node = self.node_at(node, moments.nodes);
-                    at = node.children[node.turns().last()?];
+                    at = node.children[node.child_indices().last()?];
                 }
             }
         }
     }
 
-    /// Iterates in key order over the leaves from the key `first` on, in the subtree `at` of the
-    /// version at `moments`.
     pub(crate) fn leaves_from(
         &self,
         first: Key,

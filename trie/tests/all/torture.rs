@@ -9,8 +9,8 @@ use oracle::Model;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 use smt_trie::{
-    EMPTY_HASH, Entry, Hash, Key, KeyPath, Leaf, Nodes, Parallel, ROOT_DEPTH_MAX, Root, Settings,
-    Slot, Trie, UpdateError, VALUE_BYTES_MAX, View, block_hash,
+    EMPTY_HASH, Entry, Hash, Key, KeyPath, Leaf, Nodes, Parallel, Position, ROOT_DEPTH_MAX, Root,
+    Settings, Trie, UpdateError, VALUE_BYTES_MAX, View, block_hash,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -379,18 +379,18 @@ fn entry(leaf: &Leaf) -> Entry<'_> {
 fn assert_holds(view: View<'_>, state: &State) {
     assert_eq!((view.root(), view.len()), (state.root, state.model.len()));
     assert!(view.iter().eq(state.model.iter().map(|(key, leaf)| (key, entry(leaf)))));
-    let (hash, sum) = rehash(&view, view.root_slot());
+    let (hash, sum) = rehash(&view, view.root_position());
     assert_eq!(Root { hash, sum }, state.root);
 }
 
-/// Hash and sum of a slot from the leaves up; what inner nodes keep of their children must be the
+/// Hash and sum of a position from the leaves up; what inner nodes keep of their children must be the
 /// same.
 fn rehash<N: Nodes>(nodes: &N, at: N::At) -> (Hash, u64) {
-    let slot = nodes.open(at);
-    let sum = match &slot {
-        Slot::Empty => return (EMPTY_HASH, 0),
-        Slot::Leaf(leaf) => leaf.sum,
-        Slot::Inner(inner) => {
+    let position = nodes.open(at);
+    let sum = match &position {
+        Position::Empty => return (EMPTY_HASH, 0),
+        Position::Leaf(leaf) => leaf.sum,
+        Position::Inner(inner) => {
             let below = (0u8..).zip(&inner.children).filter(|(_, kept)| **kept != EMPTY_HASH);
             let sums = below.map(|(turn, kept)| {
                 let (hash, sum) = rehash(nodes, nodes.child(at, turn));
@@ -402,5 +402,5 @@ fn rehash<N: Nodes>(nodes: &N, at: N::At) -> (Hash, u64) {
             sum
         }
     };
-    (slot.block().map_or(EMPTY_HASH, |block| block_hash(&block)), sum)
+    (position.block().map_or(EMPTY_HASH, |block| block_hash(&block)), sum)
 }

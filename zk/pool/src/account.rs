@@ -1,11 +1,7 @@
 //! Finds a private account's notes and history in the shielded pool's log, for the wallet.
 //!
 //! The log lists all deposits and transfers, but hides who owns their notes. So the wallet tries
-//! the account's *viewing key* on every entry. This key decrypts the account's notes. It also
-//! computes their nullifiers, and so detects when they are spent.
-//!
-//! A transfer spends at most two notes. An account with more notes may first have to *merge* them
-//! by paying itself.
+//! the account's [`ViewingKey`] on every entry.
 
 use crate::keys::{PrivateAddress, ViewingKey};
 use crate::note::{Attachment, Note};
@@ -29,9 +25,7 @@ pub struct Account {
 pub struct OwnedNote {
     /// The value of the note.
     pub amount: Amount,
-    /// The random value that hides the owner in the note's hash.
     pub(crate) blinding: Field,
-    /// The index of the note's leaf in the pool's Merkle tree.
     pub(crate) position: u64,
     pub(crate) nullifier: Field,
 }
@@ -104,8 +98,6 @@ impl Account {
         sum(further.chain([self.at_hand()]))
     }
 
-    /// Goes through the pool's log from the start, and collects the notes and events of the account
-    /// with this viewing key.
     pub(crate) fn scan(entries: &[Entry], key: &ViewingKey) -> Account {
         let mut scanner = Scanner { key, unspent: BTreeMap::new(), position: 0 };
         let mut history = Vec::new();
@@ -136,7 +128,6 @@ impl Account {
 }
 
 impl OwnedNote {
-    /// Records what is needed to spend `note`, whose leaf in the pool's tree is at `position`.
     pub(crate) fn new(note: &Note, key: &ViewingKey, position: u64) -> OwnedNote {
         OwnedNote {
             amount: note.amount,
@@ -147,18 +138,13 @@ impl OwnedNote {
     }
 }
 
-/// The state of one pass over the pool's log for one account.
 struct Scanner<'a> {
     key: &'a ViewingKey,
-    /// The account's unspent notes so far, keyed by nullifier.
     unspent: BTreeMap<Element, OwnedNote>,
-    /// The position in the tree of notes at which the current entry's notes begin.
     position: u64,
 }
 
 impl Scanner<'_> {
-    /// Keeps the deposit's note and returns its event, if the deposit belongs to this account.
-    ///
     /// A deposit publishes a salt, and a hash of its owner and its blinding. The deposit is ours if
     /// the blinding that our key derives from the salt reproduces that hash.
     fn deposit(&mut self, deposit: &Deposit, amount: Amount) -> Option<(EventKind, Amount)> {
@@ -173,8 +159,6 @@ impl Scanner<'_> {
         })
     }
 
-    /// Removes the account's notes that a transfer spends, and keeps those that it creates for the
-    /// account. Returns the resulting events.
     fn spend(&mut self, spend: &Spend, entry: &Entry) -> Vec<(EventKind, Amount)> {
         let spent = sum(spend
             .nullifiers
@@ -199,7 +183,6 @@ impl Scanner<'_> {
         own.iter().filter_map(received).collect()
     }
 
-    /// Adds a note to the account's unspent notes, unless its amount is 0.
     fn keep(&mut self, note: &Note, position: u64) {
         if note.amount != Amount::ZERO {
             let owned = OwnedNote::new(note, self.key, position);
@@ -208,8 +191,8 @@ impl Scanner<'_> {
     }
 }
 
-/// Returns the events of a transfer in which this account has spent notes worth `spent`. `own`
-/// holds the transfer's new notes that belong to this account.
+/// Returns the events of a transfer that has spent our notes. `own` holds its new notes that belong
+/// to this account.
 ///
 /// The payer cannot decrypt the payee's note. So the amount sent is computed as `spent` minus the
 /// withdrawal, the fees and the account's own new notes.

@@ -1,14 +1,11 @@
-//! Plans a transfer in the shielded pool: which notes it spends, which it creates, and the inputs
-//! of its proof.
-//!
-//! The wallet passes in an *order*, the payment that the user asks for. It gets back a *draft*, a
-//! transfer that lacks only its proof.
+//! Turns an [`Order`] into a [`Draft`]: which notes a transfer spends, which it creates, and the
+//! inputs of its proof.
 //!
 //! A transfer always spends the account's two largest notes, and returns the remainder as one
-//! *change* note. So the number of notes shrinks as the account pays. Also, two drafts from the
-//! same account state spend the same notes, so the pool accepts at most one of these drafts.
+//! change note. So the number of notes shrinks as the account pays. Also, two drafts from the same
+//! account state spend the same notes, so the pool accepts at most one of these drafts.
 //!
-//! If the two notes do not cover an order, the account first *merges* them by paying itself.
+//! If the two notes do not cover an order, the account first merges them by paying itself.
 
 use crate::account::{Account, OwnedNote, sum};
 use crate::keys::{PrivateAddress, SpendingKey, ViewingKey, derive};
@@ -104,12 +101,10 @@ pub enum DraftError {
     Random(getrandom::Error),
 }
 
-/// How a transfer uses the money of the notes that it spends. Any remainder becomes change.
 struct Plan {
     /// The address, amount and memo of the payee's note. It is `None` only for `Order::Exit`, which
     /// creates no change note either.
     payment: Option<(PrivateAddress, Amount, Attachment)>,
-    /// The public payment out of the pool, if there is one.
     withdrawal: Option<Withdrawal>,
     fees: Amount,
 }
@@ -137,7 +132,6 @@ impl Draft {
         let spent = [note(0)?, note(1)?];
         let (made, outputs) = plan.outputs(&viewing.address(), change)?.unzip();
 
-        // `anchor` is the index of the log entry that records this tree's root.
         let (tree, anchor) = log.tree();
         let nullifiers = spent.map(|note| *note.nullifier.as_bytes());
         let expires_min =
@@ -146,13 +140,11 @@ impl Draft {
         let spend = Spend {
             anchor,
             expires_min,
-            // This is how often the price of storage has doubled, which determines the fee.
             doublings: pool.doublings,
             nullifiers,
             outputs,
             withdrawal,
         };
-        // This hash ties the proof to this spend, this pool and this network.
         let binding = spend.binding(&pool.terms, &smt_object::Address(pool.address.0));
         let paths = tree.paths(spent.map(|note| note.position));
         let number = |amount: Amount| Field::from_u64(amount.0);
@@ -164,7 +156,6 @@ impl Draft {
             ("secret", vec![key.element()]),
             ("amount", spent.map(|note| number(note.amount)).into()),
             ("blinding", spent.map(|note| note.blinding).into()),
-            // The spent notes' Merkle paths give a position and two siblings for each level.
             ("trit", paths.trits),
             ("sibling", paths.siblings),
             (
@@ -182,7 +173,6 @@ impl Draft {
 }
 
 impl Order {
-    /// Rejects an amount of 0, a withdrawal to an object, and a memo that is too long.
     fn check(&self) -> Result<(), DraftError> {
         use Order::{Exit, Send, Withdraw};
         match self {
@@ -203,17 +193,14 @@ impl Order {
 }
 
 impl Plan {
-    /// Returns the plan for an order, and the amount of its change. `own` is the payer's address.
-    ///
-    /// If the two largest notes do not cover the order but all notes together do, returns a plan
-    /// that merges the two largest notes instead.
+    /// Returns the plan for an order, and its change. If the two largest notes do not cover the
+    /// order but all notes together do, the plan merges those two instead.
     fn choose(
         pool: &Pool,
         account: &Account,
         order: &Order,
         own: PrivateAddress,
     ) -> Result<(Plan, Amount), DraftError> {
-        // The value of the two largest notes.
         let at_hand = account.at_hand();
         // This fee covers the pool's storage and gas. An exit stores no notes and pays only for
         // gas. A withdrawal or exit also pays `pool.fee`, the network's fee for a public payment.
@@ -258,12 +245,10 @@ impl Plan {
         Amount(self.withdrawal.as_ref().map_or(0, |withdrawal| withdrawal.amount))
     }
 
-    /// Returns the amount that the payee receives, privately or publicly. It is 0 for a merge.
     fn amount(&self) -> Amount {
         sum([self.payment.map_or(Amount::ZERO, |(_, amount, _)| amount), self.withdrawn()])
     }
 
-    /// Creates and encrypts the payee's note, and the change note for the payer's address `own`.
     /// Returns `None` for an exit, which creates no notes.
     ///
     /// The payee's address is encrypted along with the change, so that the payer can later recover
@@ -286,7 +271,6 @@ impl Plan {
     }
 }
 
-/// The payee's note and the change note, first in plaintext and then encrypted for sending.
 type NewNotes = ([Note; 2], [Output; 2]);
 
 /// Creates a note of amount 0, which fills in when the account has fewer than two notes. Observers
@@ -295,7 +279,6 @@ fn dummy(key: &ViewingKey) -> Result<OwnedNote, DraftError> {
     Ok(OwnedNote::new(&new_note(&key.address(), Amount::ZERO)?, key, 0))
 }
 
-/// Creates a note for `address` with a fresh blinding, the random value that hides the owner.
 fn new_note(address: &PrivateAddress, amount: Amount) -> Result<Note, DraftError> {
     Ok(Note {
         owner: address.owner,
@@ -304,7 +287,6 @@ fn new_note(address: &PrivateAddress, amount: Amount) -> Result<Note, DraftError
     })
 }
 
-/// Returns 32 random bytes from the operating system.
 fn random() -> Result<[u8; 32], DraftError> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(DraftError::Random)?;

@@ -1,8 +1,7 @@
 //! Forges proofs of the shielded pool's transfers, for tests and benchmarks. Forging is hundreds of
 //! times faster than proving.
 //!
-//! It works only for the *development key*, the Groth16 key whose secrets are derived from a public
-//! seed.
+//! It works only for the [development key](crate::Prover::development).
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
 use crate::log::Log;
@@ -37,7 +36,6 @@ pub fn proof_of(claim: Field) -> Vec<u8> {
 #[must_use]
 pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
     let field = |bytes: [u8; 32]| Field::from(Fr::from_be_bytes_mod_order(&bytes));
-    // `anchor` is the index of the log entry with the root of the tree of notes.
     let root =
         log.entries().get(spend.anchor as usize).and_then(|entry| entry.root).unwrap_or_default();
     let [first, second] = spend.nullifiers.map(field);
@@ -46,8 +44,6 @@ pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
         // A transfer without outputs counts as creating two notes of amount 0.
         None => [poseidon(&[Field::ZERO; 2]); 2],
     };
-    // `released` is the fees plus any withdrawal, and `binding` is the hash that ties the proof to
-    // this spend, pool and network.
     let released = Field::from_u64(spend.released(&pool.terms, pool.fee.0).unwrap_or_default());
     let binding = field(spend.binding(&pool.terms, &smt_object::Address(pool.address.0)));
     Transfer {

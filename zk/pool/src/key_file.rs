@@ -69,9 +69,8 @@ pub fn name_pool(file: &Path, kind: NetworkKind) -> Result<NamedPool, ProverErro
     Ok(NamedPool { program: program_hash(), verifying_key, proving_key })
 }
 
-/// Returns the *terms* of a network's pool, the fixed parameters with which the pool is created.
-/// `hash` is the hash of `genesis`. If the genesis names no key for the pool, the terms contain the
-/// insecure development key.
+/// Returns the [`Terms`] of a network's pool. `hash` is the hash of `genesis`. If the genesis names
+/// no key for the pool, the terms contain the insecure development key.
 #[must_use]
 pub fn terms(genesis: &Genesis, hash: &Digest) -> Terms {
     let (key, proving_key) = match &genesis.pool {

@@ -35,9 +35,7 @@ pub struct SpendingKey(Zeroizing<[u8; 32]>);
 /// The key that finds an account's notes and detects when they are spent. It cannot spend them.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ViewingKey {
-    /// The key itself, as a field element. The other fields are derived from it.
     pub(crate) element: Field,
-    /// The X25519 secret key that decrypts the account's notes.
     pub(crate) decryption: Zeroizing<[u8; 32]>,
     address: PrivateAddress,
 }
@@ -81,14 +79,12 @@ impl SpendingKey {
         ViewingKey::new(poseidon(&[self.element()]))
     }
 
-    /// Returns the spending key as the field element that the circuit takes as its secret input.
     pub(crate) fn element(&self) -> Field {
         derive("smt 2026-12-28 pool spending key", self.0.as_slice())
     }
 }
 
 impl ViewingKey {
-    /// Derives the decryption key and the private address from the viewing key's field element.
     fn new(element: Field) -> ViewingKey {
         let decryption = Zeroizing::new(blake3::derive_key(
             "smt 2026-12-28 pool decryption key",
@@ -183,7 +179,6 @@ impl PrivateAddress {
         bytes
     }
 
-    /// Decodes the result of `to_bytes`. Returns `None` if either half is invalid.
     pub(crate) fn from_bytes(bytes: &[u8; 64]) -> Option<PrivateAddress> {
         let owner = Field::from_bytes(*bytes.first_chunk()?).ok()?;
         let encryption = MontgomeryPoint(*bytes.last_chunk()?);
@@ -195,7 +190,7 @@ impl PrivateAddress {
     }
 }
 
-/// Derives a uniformly distributed field element from `material`. `context` separates the uses.
+/// Derives a uniformly distributed field element from `material`.
 pub(crate) fn derive(context: &str, material: &[u8]) -> Field {
     let mut wide = Zeroizing::new([0; 64]);
     blake3::Hasher::new_derive_key(context)
@@ -205,18 +200,15 @@ pub(crate) fn derive(context: &str, material: &[u8]) -> Field {
     Fr::from_le_bytes_mod_order(wide.as_slice()).into()
 }
 
-/// Encodes `bytes` as bech32m, under the network's prefix `hrp` followed by the tag `kind`.
 fn encode(hrp: Hrp, kind: &str, bytes: &[u8]) -> String {
     let prefix = bech32::Hrp::parse_unchecked(&format!("{}{kind}", hrp.as_str()));
     bech32::encode_lower::<Bech32m>(prefix, bytes).expect("64 bytes are far below bech32m's limit")
 }
 
-/// Returns the network's prefix in `text`, or `None` unless the tag `kind` follows a known prefix.
 fn network_of(text: &str, kind: &str) -> Option<Hrp> {
     Hrp::parse(text.split_once('1')?.0.to_ascii_lowercase().strip_suffix(kind)?)
 }
 
-/// Decodes bech32m text with the tag `kind`, and returns the network's prefix and the payload.
 /// Accepts only the text that `encode` would produce, in lower or upper case.
 fn decode<const BYTES: usize>(
     text: &str,

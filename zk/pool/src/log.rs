@@ -1,8 +1,7 @@
 //! A wallet's verified copy of the shielded pool's log, which lists all deposits and transfers.
 //!
 //! A wallet fetches the whole log, so that an endpoint cannot tell which entries belong to the
-//! wallet. It checks the entries against the pool's *head*, a record in the pool's state that holds
-//! their number and their digest.
+//! wallet. It checks the entries against the pool's [`Head`].
 
 use crate::account::Account;
 use crate::keys::ViewingKey;
@@ -98,7 +97,7 @@ impl Log {
     }
 
     /// Builds the ternary Merkle tree of all notes. Each entry that adds notes takes three leaves,
-    /// and the unused leaves are 0. Also returns the *anchor*, the index of the entry that records
+    /// and the unused leaves are 0. Also returns the anchor, the index of the entry that records
     /// this tree's root.
     pub(crate) fn tree(&self) -> (Tree, u32) {
         // The pool's program has hashed these numbers as field elements, so they are below the

@@ -1,9 +1,7 @@
-//! Hashes the shielded pool's notes, and encrypts them so that only their owner's *viewing key* can
-//! read them. The wallet uses this when it builds a transfer and when it scans the pool's log.
+//! Hashes the shielded pool's notes, and encrypts them so that only their owner's [`ViewingKey`]
+//! can read them.
 //!
-//! A note is an amount of money in the shielded pool. The pool's tree stores only the note's hash,
-//! in which a random *blinding* hides the owner. Spending a note publishes its *nullifier*. A
-//! transfer creates two notes: one for the payee, and the payer's *change*.
+//! The pool's tree stores only a note's hash, in which a random blinding hides the owner.
 //!
 //! A ciphertext begins with an ephemeral X25519 public key. The amount, the blinding and an
 //! `Attachment` follow, encrypted with ChaCha20-Poly1305. Each cipher key is used only once, so the
@@ -24,7 +22,6 @@ pub(crate) type Attachment = [u8; 64];
 /// An amount of money in the pool, with its owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Note {
-    /// The hash of the owner's viewing key, which is part of the owner's private address.
     pub(crate) owner: Field,
     pub(crate) blinding: Field,
     pub(crate) amount: Amount,
@@ -54,8 +51,7 @@ impl Note {
         Note { owner: payee.owner, blinding, amount }
     }
 
-    /// Encrypts the note and its attachment to the address `to`. `secret` is the ephemeral secret
-    /// key, which must be random and new for each call.
+    /// `secret` is the ephemeral secret key, which must be random and new for each call.
     pub(crate) fn encrypt(
         &self,
         to: &PrivateAddress,
@@ -74,8 +70,8 @@ impl Note {
         }
     }
 
-    /// Decrypts an output of a transfer. Returns `None` if the note belongs to another account, or
-    /// if the plaintext does not match the note's hash in the tree.
+    /// Returns `None` if the note belongs to another account, or if the plaintext does not match
+    /// the note's hash in the tree.
     pub(crate) fn decrypt(output: &Output, key: &ViewingKey) -> Option<(Note, Attachment)> {
         let (ephemeral, sealed) = output.ciphertext.split_first_chunk()?;
         let (ephemeral, address) = (MontgomeryPoint(*ephemeral), key.address());
@@ -87,13 +83,12 @@ impl Note {
     }
 }
 
-/// Returns the hash of a note, which is its leaf in the pool's tree.
 pub(crate) fn leaf(hidden_owner: Field, amount: Amount) -> Field {
     poseidon(&[hidden_owner, Field::from_u64(amount.0)])
 }
 
-/// Creates the cipher for one note. Its key is a hash of the X25519 shared secret, the sender's
-/// ephemeral public key and the recipient's public key.
+/// The cipher's key is a hash of the X25519 shared secret, the sender's ephemeral public key and
+/// the recipient's public key.
 fn cipher(
     shared: MontgomeryPoint,
     ephemeral: MontgomeryPoint,

@@ -1,8 +1,7 @@
 //! The constants and fees that a client needs to create, call and read the shielded pool.
 //!
-//! The pool is a shared object that keeps a log of all deposits and transfers. Its *head* is a
-//! record with the length and the hash of that log. The pool sponsors its callers' gas and pays for
-//! its own storage, and it charges fees to buy more of both.
+//! The pool sponsors its callers' gas and pays for its own storage, and it charges fees to buy more
+//! of both.
 
 use smt_pool_program::{FIRST_BYTES, STORED_PART_BYTES, Terms, gas_fee};
 use smt_types::limits::UNIT_BYTES;

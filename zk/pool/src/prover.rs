@@ -105,8 +105,6 @@ impl Prover {
         Ok((Prover::new(key, r1cs)?, file.with_extension("key")))
     }
 
-    /// Creates a prover, after checking that the verifying key passes `VerifyingKey::read` and that
-    /// the proving key has the right size for the constraints.
     fn new(key: ProvingKey<Bn254>, r1cs: R1cs) -> Result<Prover, ProverError> {
         VerifyingKey::read(VerifyingKey::new(key.vk.clone()).as_bytes())?;
         Ok(Prover(smt_zk::Prover::without_program(r1cs, key)?))
@@ -118,7 +116,7 @@ impl Prover {
         VerifyingKey::new(self.0.verifying_key().clone())
     }
 
-    /// Proves a draft, a transfer that lacks only its proof, and returns the complete transfer.
+    /// Proves a draft, and returns the complete transfer.
     ///
     /// # Errors
     /// [`ProverError::FalseProof`] if the proof does not verify. Also fails if the system supplies
@@ -136,7 +134,6 @@ impl Prover {
         self.proof(&Inputs(vec![("all", vec![Field::ZERO; INPUTS])])).map(drop)
     }
 
-    /// Makes a proof for the circuit's `inputs`, verifies it, and encodes it for the pool.
     fn proof(&self, inputs: &Inputs) -> Result<Vec<u8>, ProverError> {
         let (proof, claim) = self.0.prove(inputs)?;
         // Never return an invalid proof. If the proving key has been manipulated, such a proof
@@ -149,7 +146,6 @@ impl Prover {
 }
 
 impl VerifyingKey {
-    /// Stores the key's points along with their encoding for the pool, without validating them.
     fn new(points: ark_groth16::VerifyingKey<Bn254>) -> VerifyingKey {
         let mut bytes = g1_bytes(&points.alpha_g1);
         bytes.extend([points.beta_g2, points.gamma_g2, points.delta_g2].iter().flat_map(g2_bytes));
@@ -201,7 +197,7 @@ impl VerifyingKey {
     /// comes from a ceremony; only the ceremony's transcript can show that.
     #[must_use]
     pub fn is_solo(&self) -> bool {
-        solo::is_marked(&self.points)
+        solo::is_tagged(&self.points)
     }
 
     /// Describes who could empty a pool with this key. The text completes the sentence "the key is

@@ -32,7 +32,6 @@ impl Tree {
         self.0.last().and_then(|level| level.first()).copied().unwrap_or_default()
     }
 
-    /// Returns the Merkle paths of the two notes that a transfer spends, as inputs of the circuit.
     pub(crate) fn paths(&self, positions: [u64; 2]) -> Paths {
         let mut paths = Paths::default();
         for position in positions {
@@ -54,7 +53,6 @@ impl Tree {
     }
 }
 
-/// Pads a node's children with zeros to three.
 fn padded(children: &[Field]) -> [Field; 3] {
     std::array::from_fn(|place| children.get(place).copied().unwrap_or_default())
 }

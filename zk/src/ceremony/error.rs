@@ -1,7 +1,6 @@
-//! The errors of reading and writing a `.zkey` file, in which snarkjs stores the Groth16 key from a
-//! trusted setup ceremony.
+//! The errors of reading and writing a [`Zkey`](super::Zkey).
 //!
-//! Gamma and delta are points of that key. Both start as the generator of the group G2, and each
+//! Gamma and delta are points of the key. Both start as the generator of the group G2, and each
 //! contribution to the ceremony multiplies delta by a new factor.
 
 use std::io;

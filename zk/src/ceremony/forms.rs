@@ -1,8 +1,4 @@
-//! Encodes a circuit's constraints as snarkjs stores them in a `.zkey` file, its format for proving
-//! keys. The bytes are needed to export a key, and to check that an imported key names our circuit.
-//!
-//! Each constraint is left · right = product. These three are linear *forms*: sums of terms, each a
-//! constant *factor* times a *signal*, which is a variable of the circuit.
+//! Encodes the constraints of an [`R1cs`] as snarkjs stores them in a `.zkey` file.
 
 use super::points;
 use crate::r1cs::R1cs;
@@ -24,7 +20,6 @@ pub(super) fn forms(r1cs: &R1cs) -> [Vec<Form>; 3] {
     forms
 }
 
-/// Returns the terms of the form at `index`, or no terms if the list is shorter.
 fn terms_at(list: &[Form], index: usize) -> &[(Fr, usize)] {
     list.get(index).map_or(&[], Vec::as_slice)
 }
@@ -35,7 +30,6 @@ fn terms_at(list: &[Form], index: usize) -> &[(Fr, usize)] {
 /// (0 for left, 1 for right), its constraint and its signal. The factor follows, multiplied by
 /// 2^512 in the field, as snarkjs expects.
 pub(super) fn factors([left, right, _]: &[Vec<Form>; 3]) -> Vec<u8> {
-    // `montgomery` returns 2^256.
     let by = points::montgomery::<Fr>().square();
     let number = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
     let (mut all, mut count) = (Vec::new(), 0usize);

@@ -1,9 +1,9 @@
-//! Reads and writes the curve points in a `.zkey` file, snarkjs's format for proving keys.
+//! Reads and writes the curve points in a `.zkey` file.
 //!
 //! A point is stored as its affine coordinates x and y, and the point at infinity as zeros. A
 //! coordinate is one element of the base field in the group G1, and two elements in G2. Each
-//! element takes 32 little-endian bytes, which hold its *Montgomery form*: the element times 2^256
-//! in the field.
+//! element takes 32 little-endian bytes, which hold its Montgomery form: the element times 2^256 in
+//! the field.
 
 use super::CeremonyError;
 use ark_bn254::{Fq, Fr};
@@ -24,7 +24,6 @@ pub(super) fn montgomery<F: PrimeField>() -> F {
     F::from(2u8).pow([256])
 }
 
-/// Returns 1 / 2^256, the factor that converts a Montgomery form back to its element.
 fn montgomery_inverse<F: PrimeField>() -> F {
     montgomery::<F>().inverse().unwrap_or_default()
 }
@@ -46,7 +45,6 @@ pub(super) fn little_endian<F: PrimeField<BigInt = BigInt<4>>>(
     element.into_bigint().0.into_iter().flat_map(u64::to_le_bytes)
 }
 
-/// Returns the size of an encoded point in bytes: 64 in G1, and 128 in G2.
 pub(super) fn size<P: Curve>() -> usize {
     if P::BaseField::extension_degree() == 1 { 64 } else { 128 }
 }
@@ -67,10 +65,6 @@ fn decode_point<P: Curve>(bytes: &[u8], by: &Fq) -> Option<Affine<P>> {
     (point.is_on_curve() && point.is_in_correct_subgroup_assuming_on_curve()).then_some(point)
 }
 
-/// Reads a point and checks that it is in its group.
-///
-/// # Errors
-/// [`CeremonyError::Point`], with `name` to identify the invalid point.
 pub(super) fn read_one<P: Curve>(
     bytes: &[u8],
     name: &'static str,
@@ -80,9 +74,6 @@ pub(super) fn read_one<P: Curve>(
 
 /// Reads a list of points in parallel, and checks that each is in its group. A point of G2 takes
 /// about 50 µs.
-///
-/// # Errors
-/// [`CeremonyError::Point`] with the list's name.
 pub(super) fn read<P: Curve>(
     bytes: &[u8],
     list: &'static str,
@@ -96,7 +87,6 @@ pub(super) fn read<P: Curve>(
     points.ok_or(CeremonyError::Point(list))
 }
 
-/// Appends the encoding of `point` to `out`.
 pub(super) fn write<P: Curve>(point: &Affine<P>, out: &mut Vec<u8>) {
     let by = montgomery::<Fq>();
     for coordinate in [point.x, point.y] {

@@ -1,5 +1,4 @@
-//! Reads and writes the sections of a `.zkey` file, snarkjs's format for proving keys. `zkey.rs`
-//! interprets their contents.
+//! Reads and writes the sections of a `.zkey` file.
 //!
 //! The file uses iden3's binary container. It begins with the letters "zkey", the version (u32) and
 //! the number of sections (u32). Each section consists of its kind (u32), its length (u64) and its
@@ -10,7 +9,6 @@ use ark_ff::{BigInt, PrimeField};
 use std::collections::BTreeMap;
 use std::io::{Read, Seek, SeekFrom, Write};
 
-/// The first bytes of the file.
 const MAGIC: [u8; 4] = *b"zkey";
 
 /// A file whose sections are read on demand.
@@ -20,14 +18,12 @@ pub(super) struct Sections<R> {
     locations: BTreeMap<u32, (u64, u64)>,
 }
 
-/// Consumes and returns the first `N` bytes of `rest`. Returns `None` if fewer are left.
 pub(super) fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
     let (taken, after) = rest.split_first_chunk()?;
     *rest = after;
     Some(*taken)
 }
 
-/// Consumes and returns a little-endian u32 from the front of `rest`.
 pub(super) fn number(rest: &mut &[u8]) -> Option<u32> {
     take(rest).map(u32::from_le_bytes)
 }
@@ -80,7 +76,6 @@ impl<R: Read + Seek> Sections<R> {
         self.locations.get(&kind).map_or(0, |(_, length)| *length)
     }
 
-    /// Reads the content of the section of this kind.
     pub(super) fn read(&mut self, kind: u32) -> Result<Vec<u8>, CeremonyError> {
         let (start, size) = *self.locations.get(&kind).ok_or(Format("a section is missing"))?;
         let size = usize::try_from(size).map_err(|_| Format("a section is too long"))?;
@@ -91,14 +86,12 @@ impl<R: Read + Seek> Sections<R> {
     }
 }
 
-/// Writes the header of a file that has this many sections.
 pub(super) fn begin(out: &mut impl Write, sections: u32) -> Result<(), CeremonyError> {
     out.write_all(&MAGIC)?;
     out.write_all(&1u32.to_le_bytes())?;
     Ok(out.write_all(&sections.to_le_bytes())?)
 }
 
-/// Writes a section: its kind, its length and its content.
 pub(super) fn write(out: &mut impl Write, kind: u32, content: &[u8]) -> Result<(), CeremonyError> {
     out.write_all(&kind.to_le_bytes())?;
     out.write_all(&u64::try_from(content.len()).unwrap_or(u64::MAX).to_le_bytes())?;

@@ -7,7 +7,7 @@ use ark_ec::AffineRepr as _;
 use ark_ff::Field as _;
 use std::io::Cursor;
 
-/// The ceremony's result. Its last section is the *transcript*, the list of contributions.
+/// The ceremony's result. Its last section is the transcript, the list of contributions.
 const ZKEY: &[u8] = include_bytes!("../../tests/ceremony/triangle-4.zkey");
 
 fn circuit() -> R1cs {

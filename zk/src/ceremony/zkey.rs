@@ -1,19 +1,18 @@
 //! Reads and writes `.zkey` files, in which snarkjs stores the Groth16 key from a trusted setup
-//! ceremony. `smt-node zk import` and `zk export` use this.
+//! ceremony.
 //!
-//! A *signal* is a variable of the circuit, and each constraint is a · b = c for three linear
-//! combinations of signals. The file has ten numbered sections:
+//! A file belongs to one [`R1cs`], and has ten numbered sections:
 //!
 //! | section | contents |
 //! | --- | --- |
 //! | 1 | the proof system, which is 1 for Groth16 |
 //! | 2 | the header: both fields' moduli, three sizes, and the points alpha, beta, gamma, delta |
 //! | 3 | IC: a point for the constant 1, and one for each public signal |
-//! | 4 | the *factors*: the coefficients in a and b of every constraint |
+//! | 4 | the factors in a and b of every constraint |
 //! | 5, 6, 7 | A, B in G1, and B in G2: a point for each signal |
 //! | 8 | L: a point for each private signal |
 //! | 9 | H: the points for the quotient polynomial |
-//! | 10 | the *transcript*, which lists the contributions to the ceremony |
+//! | 10 | the transcript, which lists the contributions to the ceremony |
 //!
 //! snarkjs needs section 4 to make proofs. Our prover reads the constraints from the `.r1cs` file
 //! instead, so the section only serves to recognise the circuit.
@@ -44,7 +43,6 @@ pub struct Zkey {
     pub(super) has_secret: bool,
 }
 
-/// Encodes a length as a little-endian u32.
 fn count(length: usize) -> [u8; 4] {
     u32::try_from(length).unwrap_or(u32::MAX).to_le_bytes()
 }
@@ -222,7 +220,6 @@ pub fn export(
     sections::write(&mut out, 10, &[0; 68])
 }
 
-/// Encodes a list of points back to back, as the content of a section.
 fn list<P: Curve>(points: &[Affine<P>]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(points.len().saturating_mul(points::size::<P>()));
     for point in points {

@@ -1,16 +1,14 @@
 //! Solves the *closing equation*, with which the circuit that verifies a proof checks many
-//! congruences mod p at once. Here p is the modulus of BN254's base field. The prover passes the
-//! solution to the circuit as extra inputs, called *hints*.
+//! [relations](super::Assertion) at once. Relations hold mod p, the modulus of BN254's base field.
 //!
 //! The circuit computes in another field, where products of numbers mod p would overflow. So each
-//! such number, a *word*, is split into limbs. The limbs are the coefficients of a polynomial in Y
-//! whose value at Y = 2^32 is the word. A congruence between words then becomes a *relation*: an
-//! integer polynomial R(Y) for which R(2^32) must be 0 mod p.
+//! word is taken as a [`Polynomial`] in Y, and a relation becomes an integer polynomial R(Y) for
+//! which R(2^32) must be 0 mod p.
 //!
 //! Instead of each relation, the circuit checks one random linear combination of them. Relations
-//! are grouped in *blocks* of 36. Random *multipliers* are drawn from the Fiat-Shamir transcript:
-//! mu_a for block a, and nu_b for position b in a block. The prover then supplies a *quotient* k
-//! and a polynomial C of *carries* such that
+//! are grouped in blocks of 36. Random multipliers are drawn from the Fiat-Shamir transcript: mu_a
+//! for block a, and nu_b for position b in a block. The prover then supplies a quotient k and a
+//! polynomial C of carries such that
 //!
 //! ```text
 //! sum_a mu_a(Y) sum_b nu_b(Y) R_ab(Y) = k(Y) p(Y) + (Y - 2^32) C(Y)
@@ -20,8 +18,7 @@
 //! equation by comparing both sides at a random point y.
 //!
 //! No coefficient may wrap around in the circuit's field. The bounds follow from the relations'
-//! *weight*, which counts their terms that are products of 0, 1, 2 and 3 words. `closing.circom`
-//! has the soundness argument.
+//! [`Weight`]. `closing.circom` has the soundness argument.
 
 use super::{Polynomial, Ring as _, Transcript, Weight, Word};
 use crate::Inputs;
@@ -30,11 +27,8 @@ use ark_ff::{BigInt as Limbs, PrimeField as _};
 use num_bigint::{BigInt, BigUint, Sign};
 use smt_types::crypto::Field;
 
-/// The number of relations in a block.
 const BLOCK: usize = 36;
-/// The number of 64-bit limbs of the quotient k.
 const LIMBS_K: usize = 16;
-/// The number of coefficients of C.
 const CARRIES: usize = 36;
 
 /// The hints for the template `Closing`. `k` and `c` include offsets that make them non-negative.
@@ -249,7 +243,6 @@ impl Closing {
     }
 }
 
-/// Splits 64-bit limbs into the 32-bit limbs that `BigUint` takes.
 fn halves(limbs: &[u64]) -> Vec<u32> {
     limbs
         .iter()

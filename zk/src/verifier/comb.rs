@@ -1,26 +1,25 @@
 //! Computes vk_x = IC0 + h IC1 for the circuit that verifies a Groth16 proof. IC0 and IC1 are curve
 //! points of the verifying key, and h is the public input.
 //!
-//! The prover supplies the slope and the result of every point addition as extra inputs, called
-//! *hints*. Each number is passed as a *word*, an integer that stands for an element of the base
-//! field Fp. The circuit only checks *relations*, formulas over the words that must be 0 mod p.
+//! The prover supplies the slope and the result of every point addition as [`Word`]s, and the
+//! circuit only checks [relations](Assertion) between them.
 //!
 //! The multiplication by h uses the comb method:
 //!
-//! 1. h is made odd, and written in binary with the *digits* +1 and -1 instead of 1 and 0.
-//! 2. The digits are cut into 8 rows, called *teeth*, of `columns` digits each.
-//! 3. Two *tables* hold precomputed multiples of IC1, each for four teeth. A column's four digits
+//! 1. h is made odd, and written in binary with the digits +1 and -1 instead of 1 and 0.
+//! 2. The digits are cut into 8 rows, called teeth, of `columns` digits each.
+//! 3. Two tables hold precomputed multiples of IC1, each for four teeth. A column's four digits
 //!    have 16 combinations, but half are the negatives of the others, so a table has 8 points.
 //! 4. For each column, highest first, an accumulator is doubled and one entry of each table is
 //!    added to it.
 //!
 //! The relations cannot check an addition of two equal points. To rule that out, the accumulator
-//! starts at a fixed point O that is unrelated to the key. At the end, adding the *last point*,
-//! IC0 - 2^columns O, removes O again. The result (x, y) is given as (U, V) = (-x / y, 1 / y), the
-//! form that the pairing needs. The header of `comb.circom` has the soundness argument.
+//! starts at a fixed point O that is unrelated to the key. At the end, adding the last point, IC0 -
+//! 2^columns O, removes O again. The result (x, y) is given as (U, V) = (-x / y, 1 / y), the form
+//! that the pairing needs. The header of `comb.circom` has the soundness argument.
 
 use super::relation::inputs;
-use super::{Claim, Closing, Ring, Transcript, Weight, Word};
+use super::{Assertion, Closing, Ring, Transcript, Weight, Word};
 use crate::Inputs;
 use ark_bn254::{Fq, Fr, G1Affine, G1Projective};
 use ark_ec::{AffineRepr as _, CurveGroup as _};
@@ -32,8 +31,7 @@ use smt_types::crypto::Field;
 /// The public string from whose hash the starting point O is derived.
 const ORIGIN: &[u8] = b"smt-node groth16 verifier comb origin ";
 
-/// The statement that the template `Comb(columns)` checks, for one key and one public input. This
-/// file calls it the *claim*.
+/// The assertion that the template `Comb(columns)` checks, for one key and one public input.
 #[derive(Clone, Debug)]
 pub struct Comb {
     columns: usize,
@@ -90,8 +88,8 @@ impl Comb {
         )
     }
 
-    /// Creates the claim for h = `d`, or for h = -`d` if `negative`. Returns `None` unless `d` is
-    /// odd and below 2^(8 columns).
+    /// Creates the assertion for h = `d`, or for h = -`d` if `negative`. Returns `None` unless `d`
+    /// is odd and below 2^(8 columns).
     #[must_use]
     pub fn new(columns: usize, key: &[Word], d: &BigUint, negative: bool) -> Option<Comb> {
         let all = (BigUint::from(1u8) << (8 * columns)) - 1u8;
@@ -105,7 +103,7 @@ impl Comb {
         Some(Comb { columns, h: if negative { -h } else { h }, bits, key: key.to_vec() })
     }
 
-    /// Creates the claim with 32 columns, which fit any public input. An even h is made odd by
+    /// Creates the assertion with 32 columns, which fit any public input. An even h is made odd by
     /// adding the group's order r.
     #[must_use]
     pub fn of(key: &[Word], h: Fr) -> Option<Comb> {
@@ -114,7 +112,7 @@ impl Comb {
         Comb::new(32, key, &d, false)
     }
 
-    /// Creates the claim for the public input `h`. With 32 columns any `h` fits. With fewer,
+    /// Creates the assertion for the public input `h`. With 32 columns any `h` fits. With fewer,
     /// returns `None` unless `h` is odd and below 2^(8 columns).
     #[must_use]
     pub fn fitting(columns: usize, key: &[Word], h: Fr) -> Option<Comb> {
@@ -228,7 +226,7 @@ impl Comb {
     }
 }
 
-impl Claim for Comb {
+impl Assertion for Comb {
     const TAG: u64 = 3;
 
     /// Returns the relations that check the hints in `words`, one relation per word. Each column
@@ -275,18 +273,15 @@ impl Claim for Comb {
     /// set others.
     fn weight(&self, words: usize) -> Weight {
         let honest = Comb { bits: vec![1; self.bits.len()], ..self.clone() };
-        // A weight counts the terms that are products of 0, 1, 2 and 3 words, so this is one word.
         let words = vec![Weight([0, 1, 0, 0]); words];
         honest.relations(&words).into_iter().fold(Weight::default(), |sum, weight| sum + weight)
     }
 
-    /// Returns the Fiat-Shamir transcript from which the circuit draws its challenges. It absorbs
-    /// everything that the relations depend on: first the key, and then the hints, h and its
-    /// digits.
+    /// Absorbs everything that the relations depend on: first the key, and then the hints, h and
+    /// its digits.
     fn transcript(&self, words: &[Word]) -> Transcript {
         let mut transcript = Transcript::new(Self::TAG);
         transcript.absorb(&self.key.iter().flat_map(Word::limbs).map(Fr::from).collect::<Vec<_>>());
-        // `elements` packs the words into elements of the circuit's field.
         let mut section = Word::elements(words);
         section.push(self.h);
         section.extend(self.packs());
@@ -294,8 +289,6 @@ impl Claim for Comb {
         transcript
     }
 
-    /// Returns all inputs of the template `Comb`. `closing` holds the extra hints for the equation
-    /// with which the circuit checks all relations at once.
     fn inputs(&self, words: &[Word], closing: &Closing) -> Inputs {
         let mut out = inputs(words, closing);
         let bits = self.bits.iter().map(|bit| Field::from_u64(u64::from(*bit))).collect();

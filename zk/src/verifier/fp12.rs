@@ -1,5 +1,5 @@
 //! Converts between two representations of Fp12, the extension field in which BN254's pairing is
-//! computed. The prover needs this to prepare the inputs of the circuit that verifies a proof.
+//! computed.
 //!
 //! In the circuit, an element is a polynomial in w with 12 coefficients in Fp, modulo
 //! M = w^12 - 18 w^6 + 82.
@@ -69,17 +69,14 @@ pub(super) fn images() -> [[[Fq; 2]; 12]; 3] {
 pub(super) struct Unreduced(Vec<Fq>);
 
 impl Unreduced {
-    /// Returns the polynomial w.
     pub(super) fn w() -> Unreduced {
         Unreduced(vec![Fq::ZERO, Fq::ONE])
     }
 
-    /// Returns a constant polynomial.
     pub(super) fn constant(value: Fq) -> Unreduced {
         Unreduced(vec![value])
     }
 
-    /// Multiplies the polynomial by a constant.
     pub(super) fn times(mut self, factor: Fq) -> Unreduced {
         self.0.iter_mut().for_each(|value| *value *= factor);
         self

@@ -2,15 +2,14 @@
 //! points A and C are in G1, the curve y^2 = x^3 + 3.
 //!
 //! A point (x, y) is represented as (U, V) = (-x / y, 1 / y), the form that the pairing needs, and
-//! infinity as (0, 0). Divided by y^3, the curve's equation becomes V + U^3 - 3 V^3 = 0. Each
-//! number is passed as a *word*, an integer that stands for an element of the base field.
+//! infinity as (0, 0). Divided by y^3, the curve's equation becomes V + U^3 - 3 V^3 = 0.
 
-use super::{Claim, Ring, Word};
+use super::{Assertion, Ring, Word};
 use ark_bn254::{Fq, G1Affine};
 use ark_ec::AffineRepr as _;
 use ark_ff::Field as _;
 
-/// The statement that the template `G1Points(n)` checks. Each group of four words must be U, V, U^2
+/// The assertion that the template `G1Points(n)` checks. Each group of four words must be U, V, U^2
 /// and V^2, either for a point on the curve or for infinity.
 #[derive(Clone, Copy, Debug)]
 pub struct G1Points;
@@ -34,7 +33,7 @@ impl G1Points {
     }
 }
 
-impl Claim for G1Points {
+impl Assertion for G1Points {
     const TAG: u64 = 1;
 
     /// Returns three values for each point, which are all 0 if the point is valid. Two check the

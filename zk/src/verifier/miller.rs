@@ -1,13 +1,12 @@
 //! Writes Groth16's pairing equation as polynomial identities, which a circuit can check cheaply.
-//! The prover uses this to compute *hints*, the intermediate results that it passes to the circuit.
 //!
 //! # The equation
 //!
-//! A pairing is a Miller loop followed by a final exponentiation. The loop has one *step* for each
-//! *digit* (-1, 0 or 1) of a fixed number. A step squares a running value in the field Fp12, and
-//! multiplies it by one or two *lines*. The lines are derived from the pairing's point of G2, and
-//! evaluated at its point of G1. An element of Fp12 is a polynomial in w modulo
-//! M = w^12 - 18 w^6 + 82.
+//! A pairing is a Miller loop followed by a final exponentiation. The loop has one step for each
+//! digit (-1, 0 or 1) of a fixed number. A step squares a running value in the field Fp12, and
+//! multiplies it by one or two [lines](super::Line). The lines are derived from the pairing's point
+//! of G2, and evaluated at its point of G1. An element of Fp12 is a polynomial in w modulo M = w^12
+//! - 18 w^6 + 82.
 //!
 //! A proof (A, B, C) is valid if the final exponentiation maps this product to 1:
 //!
@@ -23,7 +22,7 @@
 //! # The identities
 //!
 //! The circuit also avoids reducing products modulo M. The prover supplies the loop's reduced value
-//! after every second step, which is called a *committed* value. The unreduced result of the two
+//! after every second step, which is called a committed value. The unreduced result of the two
 //! steps minus that value is an *identity*: a polynomial that must be 0 modulo M.
 //!
 //! So a random combination of all identities must equal Q M, for a quotient Q that the prover
@@ -34,8 +33,8 @@
 //!
 //! - Over polynomials in w, they give the identities from which Q is computed.
 //! - Over Fp at z, they give the intermediate values, which become hints.
-//! - Over numbers that are split into limbs, they give the *relations*, the congruences mod p with
-//!   which the circuit checks these hints.
+//! - Over numbers that are split into limbs, they give the [relations](super::Assertion) with which
+//!   the circuit checks these hints.
 
 use super::fp12::{self, Unreduced};
 use super::{Ring, TwistLines};
@@ -89,7 +88,6 @@ impl Constants {
     /// Computes the constants for the loop that `lines` describes. Gamma is always G2's generator.
     pub(super) fn new(lines: &TwistLines) -> Constants {
         let generator = G2Affine::generator();
-        // The closure lets tests falsify a slope. Here it changes nothing.
         let gamma = lines.lines([generator.x, generator.y], |_, slope| slope).unwrap_or_default();
         let gamma = gamma.iter().map(|line| [line.slope, line.intercept]).collect();
         Constants { gamma, images: fp12::images() }
@@ -221,8 +219,8 @@ impl<T: Ring> Terms<T> {
         let [one, two] = self.factor;
         let shift =
             small(1 - one - two) + small(one) * low[2].clone() + small(two) * low[4].clone();
-        let claim = running * shift - small(1);
-        list.push(if self.base { small(0) } else { claim });
+        let equation = running * shift - small(1);
+        list.push(if self.base { small(0) } else { equation });
         let [c, inverse] = roots;
         list.push(c * inverse - small(1));
         Identities { list, multiple }
@@ -260,9 +258,8 @@ pub(super) fn quotient(
 /// Runs the Miller loop over `pairs`, each a point of G1 with the lines of a point of G2. The loop
 /// starts at c', and multiplies by c' at each digit 1 and by c at each digit -1.
 ///
-/// Returns the values to commit, and the complete product. A value is committed after every second
-/// step, and after the last step. The complete product also includes the two extra lines with which
-/// BN254's loop ends.
+/// Returns the values to commit, and the complete product. The complete product also includes the
+/// two extra lines with which BN254's loop ends.
 pub(super) fn values(
     shape: &TwistLines,
     pairs: &[([Fq; 2], &Lines)],
@@ -329,7 +326,7 @@ mod tests {
         };
         let identities =
             terms.identities(&lines, &Constants::new(&lines), &Unreduced::w(), &mut |value| value);
-        let (claim, steps) = {
+        let (equation, steps) = {
             let mut list = identities.list;
             let unit = list.pop().unwrap();
             assert!(unit.divide().1.iter().all(|value| *value == Fq::ZERO));
@@ -339,7 +336,7 @@ mod tests {
         assert!(
             steps.into_iter().all(|step| step.divide().1.iter().all(|value| *value == Fq::ZERO))
         );
-        let mut rest = claim.divide().1;
+        let mut rest = equation.divide().1;
         rest[0] += Fq::ONE;
         assert_eq!(rest, fp12::coefficients(&inverse.pow(e.to_u64_digits())));
     }

@@ -13,8 +13,8 @@
 //! - w is the generator of Fp12 over Fp. Because 3 divides e, only a cube can have an e-th root,
 //!   and the factor w^(2i) turns f into a cube.
 //!
-//! Two *flags* encode i: one is set for i = 1, and the other for i = 2. The header of
-//! `miller.circom` has the full argument.
+//! Two flags encode i: one is set for i = 1, and the other for i = 2. The header of `miller.circom`
+//! has the full argument.
 
 use ark_bn254::{Config, Fq, Fq12, Fr};
 use ark_ec::bn::BnConfig as _;

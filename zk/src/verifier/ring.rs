@@ -1,13 +1,5 @@
-//! The number types in which the prover evaluates the formulas of the circuit that verifies a
-//! Groth16 proof.
-//!
-//! That circuit emulates BN254's base field Fp. A *word* is an integer of four 64-bit limbs that
-//! stands for an element of Fp, and a *relation* is a formula over words that must be 0 mod p. Each
-//! relation is written once, for any `Ring`:
-//!
-//! - `Fq`, arkworks' type for Fp, tells whether the relation holds.
-//! - `Polynomial` computes on the limbs without carrying, as the circuit does.
-//! - `Weight` bounds how large the coefficients of that polynomial can get.
+//! The number types in which the prover evaluates the [relations](super::Assertion) of the circuit
+//! that verifies a Groth16 proof.
 
 use super::Word;
 use ark_bn254::Fq;
@@ -49,7 +41,6 @@ impl Polynomial {
         self.0.iter().rev().fold(BigInt::ZERO, |sum, coefficient| sum * y + coefficient)
     }
 
-    /// Adds `other` if `sign` is 1, and subtracts it if `sign` is -1.
     fn combine(mut self, other: &Polynomial, sign: i8) -> Polynomial {
         let size = self.0.len().max(other.0.len());
         self.0.resize(size, BigInt::ZERO);
@@ -92,7 +83,6 @@ impl Ring for Polynomial {
         Polynomial(vec![value.into()])
     }
 
-    /// Uses limb i as the coefficient of Y^(2i), because a limb has 64 bits and Y stands for 2^32.
     fn word(word: &Word) -> Polynomial {
         let mut out = vec![BigInt::ZERO; 7];
         for (i, limb) in word.limbs().into_iter().enumerate() {
@@ -102,7 +92,7 @@ impl Ring for Polynomial {
     }
 }
 
-/// The weight of a formula, from which the circuit bounds the formula's coefficients.
+/// The *weight* of a formula, from which the circuit bounds the formula's coefficients.
 ///
 /// Expand the formula into terms, each an integer times a product of 0 to 3 words. Element i is the
 /// sum of the absolute values of those integers, over the terms with i words. For example,

@@ -11,7 +11,6 @@ use ark_bn254::Fr;
 use ark_ff::{BigInt, Field as _, PrimeField, Zero};
 use std::sync::OnceLock;
 
-/// The number of field elements in the state.
 const WIDTH: usize = 17;
 /// The number of elements that are absorbed or squeezed per permutation.
 const RATE: usize = 16;
@@ -21,7 +20,6 @@ const FULL: usize = 8;
 /// The number of partial rounds, which apply the S-box only to the first element.
 const PARTIAL: usize = 68;
 
-/// Poseidon's round constants and its MDS matrix.
 struct Constants {
     rounds: Vec<[Fr; WIDTH]>,
     matrix: [[Fr; WIDTH]; WIDTH],
@@ -57,7 +55,6 @@ impl Grain {
         grain
     }
 
-    /// Advances the register by one bit, and returns the new bit.
     fn step(&mut self) -> bool {
         let bit = [62, 51, 38, 23, 13, 0]
             .iter()
@@ -86,7 +83,6 @@ impl Grain {
 }
 
 impl Constants {
-    /// Returns the constants, which are generated on the first call.
     fn get() -> &'static Constants {
         static CONSTANTS: OnceLock<Constants> = OnceLock::new();
         CONSTANTS.get_or_init(|| {
@@ -95,7 +91,6 @@ impl Constants {
                 .map(|_| {
                     std::array::from_fn(|_| {
                         loop {
-                            // Reject numbers that are not below the modulus.
                             if let Some(value) = Fr::from_bigint(grain.number()) {
                                 break value;
                             }
@@ -118,7 +113,7 @@ impl Constants {
     }
 }
 
-/// A sponge that absorbs the prover's messages, called *sections*, and squeezes out challenges.
+/// A sponge that absorbs the prover's messages, called sections, and squeezes out challenges.
 /// Element 0 of the state is the capacity, and is never output.
 #[derive(Clone, Debug)]
 pub struct Transcript {
@@ -161,8 +156,6 @@ impl Transcript {
         out
     }
 
-    /// Applies the Poseidon permutation to the state. Each round adds its constants, applies the
-    /// S-box x^5, and multiplies the state by the matrix.
     fn permute(&mut self) {
         let constants = Constants::get();
         for (round, added) in constants.rounds.iter().enumerate() {

@@ -1,25 +1,22 @@
 //! Computes the inputs with which a circuit checks the point B of a Groth16 proof, and the lines
 //! that the pairing derives from B.
 //!
-//! B must be in the group G2. This group lies on the *twist*, a curve whose coordinates are in the
-//! field Fp2. The map *psi* is the Frobenius map on the twist.
+//! B must be in the group G2. This group lies on the twist, a curve whose coordinates are in the
+//! field Fp2. The map psi is the Frobenius map on the twist.
 //!
-//! The pairing's Miller loop multiplies B by a constant, the *loop count*, by doubling and adding.
-//! Each doubling or addition uses a line y = l x - n, with the *slope* l and the *intercept* n. The
+//! The pairing's Miller loop multiplies B by a constant, the loop count, by doubling and adding.
+//! Each doubling or addition uses a line y = l x - n, with the slope l and the intercept n. The
 //! loop keeps a running point T in affine coordinates:
 //!
 //! 1. It starts at T = B.
-//! 2. For each signed *digit* of the loop count, it doubles T along a *tangent*. If the digit is
-//!    not 0, it then adds ±B along a *chord*.
+//! 2. For each signed digit of the loop count, it doubles T along a tangent. If the digit is not 0,
+//!    it then adds ±B along a chord.
 //! 3. It ends with two more chords, which add psi(B) and -psi^2(B).
 //!
-//! The prover supplies all lines, and the circuit only checks them. Numbers are passed as *words*,
-//! integers that stand for elements of the base field Fp. Each check is a *relation*, a formula
-//! over words that must be 0 mod p. A relation's *weight* counts its terms with 0, 1, 2 and 3
-//! words, from which the circuit rules out overflow. The header of `twist.circom` has the soundness
-//! argument.
+//! The prover supplies all lines as [`Word`]s, and the circuit only checks [relations](Assertion)
+//! between them. The header of `twist.circom` has the soundness argument.
 
-use super::{Claim, Ring, Weight, Word};
+use super::{Assertion, Ring, Weight, Word};
 use ark_bn254::{Config, Fq, Fq2, G2Affine};
 use ark_ec::AffineRepr as _;
 use ark_ec::bn::BnConfig;
@@ -60,7 +57,6 @@ fn image<T: Ring>(c: Fq2, a: &Pair<T>) -> Pair<T> {
     [term(&re, 0) + term(&im, 1), term(&im, 0) - term(&re, 1)]
 }
 
-/// Reads an element of Fp2 from the two words that begin at the index `at`.
 fn pair<T: Ring>(words: &[T], at: usize) -> Pair<T> {
     [words[at].clone(), words[at + 1].clone()]
 }
@@ -72,7 +68,6 @@ fn psi2_x() -> Fq {
     (conjugate * Config::TWIST_MUL_BY_Q_X).c0
 }
 
-/// Applies psi to a point: conjugates each coordinate, and multiplies it by a constant.
 fn psi([mut x, mut y]: Point) -> Point {
     x.conjugate_in_place();
     y.conjugate_in_place();
@@ -90,7 +85,7 @@ pub struct Line {
     pub next: Fq2,
 }
 
-/// The statement that the template `TwistLines(steps, digits, whole)` checks: the given lines are
+/// The assertion that the template `TwistLines(steps, digits, whole)` checks: the given lines are
 /// those of B's Miller loop.
 #[derive(Clone, Debug)]
 pub struct TwistLines {
@@ -101,7 +96,7 @@ pub struct TwistLines {
 }
 
 impl TwistLines {
-    /// Returns the statement for the full Miller loop.
+    /// Returns the assertion for the full Miller loop.
     #[must_use]
     pub fn whole() -> TwistLines {
         let mut digits = Config::ATE_LOOP_COUNT.to_vec();
@@ -112,7 +107,7 @@ impl TwistLines {
         TwistLines { digits, whole: true }
     }
 
-    /// Returns the statement for a shortened loop over `digits`, without the two final chords.
+    /// Returns the assertion for a shortened loop over `digits`, without the two final chords.
     /// Tests use it to keep their circuits small.
     #[must_use]
     pub fn steps(digits: &[i8]) -> TwistLines {
@@ -312,11 +307,10 @@ fn end<T: Ring>(b: &[Pair<T>; 2], line: &[Pair<T>; 3]) -> (Pair<T>, Vec<T>) {
     (x, relations.to_vec())
 }
 
-impl Claim for TwistLines {
+impl Assertion for TwistLines {
     const TAG: u64 = 2;
 
-    /// Returns the relations for B and then for each line, in the circuit's order. `words` has the
-    /// layout that `words_of` describes.
+    /// `words` has the layout that `words_of` describes.
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T> {
         let b = [pair(words, 0), pair(words, 2)];
         let zero = || [T::small(0), T::small(0)];

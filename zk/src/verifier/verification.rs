@@ -1,26 +1,23 @@
 //! Computes all inputs of `verifier.circom`, the circuit that verifies a Groth16 proof (A, B, C)
-//! for a public input h. The prover needs them for each proof that a `Step` or a `Join` verifies.
+//! for a public input h.
 //!
 //! The prover does the verification itself, and passes the intermediate results to the circuit as
-//! *hints*. Each is a *word*, an integer that stands for an element of the base field Fp. The
-//! circuit only checks *relations*, formulas over the words that must be 0 mod p.
+//! [`Word`]s.
 //!
 //! With the verifying key (alpha, beta, gamma, delta, IC0, IC1), a verification has these parts:
 //!
-//! 1. The *comb*, a scalar multiplication with precomputed tables, computes vk_x = IC0 + h IC1.
-//! 2. The Miller loops, the first half of a pairing, run for (-A, B), (vk_x, gamma), (C, delta) and
-//!    (alpha, beta). Each loop multiplies *lines* that are derived from its second point. The
-//!    product of all loops is f, an element of the field Fp12, written as a polynomial in w.
-//! 3. Instead of the pairing's final exponentiation, the prover supplies a *root* c, its inverse
-//!    c', and i in {0, 1, 2} such that `c^e = f w^(2i)`. The exponent e is fixed, and such a root
-//!    exists only if the proof is valid.
-//! 4. Each equation in Fp12 is an *identity*, a polynomial that must be a multiple of Fp12's
-//!    modulus. The identities are combined with random factors rho. The prover supplies the
-//!    quotient Q of that combination, and the circuit checks it at a random point z.
-//! 5. The *closing equation* checks a random combination of all relations at once.
+//! 1. The [`Comb`] computes vk_x = IC0 + h IC1.
+//! 2. The [Miller loops](super::miller) run for (-A, B), (vk_x, gamma), (C, delta) and (alpha,
+//!    beta). Their product is f, an element of the field Fp12, written as a polynomial in w.
+//! 3. Instead of the pairing's final exponentiation, the prover supplies a [root](super::residue)
+//!    c, its inverse c', and i in {0, 1, 2} such that `c^e = f w^(2i)`.
+//! 4. The polynomial identities of the loops are combined with random factors rho. The prover
+//!    supplies the quotient Q of that combination by Fp12's modulus, and the circuit checks it at a
+//!    random point z.
+//! 5. The closing [`Equation`] checks a random combination of all [relations](super::Assertion) at
+//!    once.
 //!
-//! The random values come from a Fiat-Shamir transcript, which absorbs the words in four
-//! *sections*:
+//! The random values come from a [`Transcript`], which absorbs the words in four sections:
 //!
 //! | section | contents | drawn afterwards |
 //! | --- | --- | --- |
@@ -28,16 +25,13 @@
 //! | points | the proof's points, B's lines, the comb's sums, c, c', and the Miller loop's values | factors rho |
 //! | quotient | the quotient Q of the Miller loop's polynomial identities | a point z |
 //! | values | the intermediate values at z | the closing equation's multipliers |
-//!
-//! The *weight* of the relations counts their terms with 0, 1, 2 and 3 words. The circuit derives
-//! bounds from it that rule out overflow in the closing equation.
 
 use super::closing::multipliers;
 use super::miller::{self, Constants, Identities, Lines, Terms};
 use super::residue::{self, residue, residue_of_few};
 use super::{
-    Claim as _, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight, Word,
-    fp12,
+    Assertion as _, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight,
+    Word, fp12,
 };
 use crate::Inputs;
 use ark_bn254::{Bn254, Fq, Fq2, Fq12, Fr, G1Affine, G2Affine};
@@ -47,7 +41,6 @@ use ark_groth16::{Proof, VerifyingKey};
 use num_bigint::BigInt;
 use smt_types::crypto::Field;
 
-/// The domain tag with which the transcript of a verification starts.
 const TAG: u64 = 4;
 
 /// The parameters of the template `Verifier`: the steps of its Miller loop and the columns of its
@@ -89,7 +82,6 @@ impl Shape {
     /// Returns the slope and the intercept of each line in the Miller loop of `point`, or `None`
     /// for the point at infinity.
     fn lines_of(&self, point: &G2Affine) -> Option<Lines> {
-        // The closure lets tests falsify a slope. Here it changes nothing.
         let lines = self.lines.lines([point.x()?, point.y()?], |_, slope| slope)?;
         Some(lines.iter().map(|line| [line.slope, line.intercept]).collect())
     }
@@ -120,7 +112,6 @@ pub fn key_hash(words: &[Word]) -> Fr {
     key_section(words).squeeze(1)[0]
 }
 
-/// Starts a transcript and absorbs its first section, the words of the verifying key.
 fn key_section(words: &[Word]) -> Transcript {
     let mut transcript = Transcript::new(TAG);
     transcript.absorb(&words.iter().flat_map(Word::limbs).map(Fr::from).collect::<Vec<_>>());
@@ -167,7 +158,6 @@ impl Verification {
     #[must_use]
     pub fn new(shape: &Shape, key: &[Word], proof: &Proof<Bn254>, h: Fr) -> Option<Verification> {
         Verification::make(shape, key, proof, h, |f| {
-            // `residue` finds c and the flags for i, and `false` says that there is a proof.
             residue(f).map(|(c, factor)| (c, factor, false))
         })
     }
@@ -353,8 +343,6 @@ impl Verification {
     /// relations still hold. Tests use this to try attacks.
     pub fn altered(&self, attacker: impl Attacker) -> (Inputs, bool) {
         let (inputs, equation) = self.equation(attacker);
-        // `close` computes the closing equation's hints, which `after` appends to the inputs. If a
-        // relation is false, `nearest` holds hints that solve the equation up to a remainder.
         match equation.close() {
             Ok(closing) => (closing.after(inputs), true),
             Err(open) => (open.nearest.after(inputs), false),

@@ -1,5 +1,5 @@
-//! *Words*, the form in which elements of BN254's base field Fp are passed to the circuit that
-//! verifies a Groth16 proof.
+//! The form in which elements of BN254's base field Fp are passed to the circuit that verifies a
+//! Groth16 proof.
 //!
 //! A proof's coordinates are in Fp, but the circuit computes in the slightly smaller scalar field
 //! Fr. So it receives each coordinate as an integer that is split into four limbs.
@@ -8,8 +8,8 @@ use ark_bn254::{Fq, Fr};
 use ark_ff::{BigInt as Limbs, BigInteger as _, PrimeField};
 use num_bigint::BigUint;
 
-/// An integer below 2^254 that stands for its residue mod p. It is stored in 64-bit limbs, lowest
-/// first.
+/// A *word*: an integer below 2^254 that stands for its residue mod p. It is stored in 64-bit
+/// limbs, lowest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Word([u64; 4]);
 

@@ -1,9 +1,7 @@
-//! Runs a witness program in Node.js. This program is the WebAssembly module that circom generates
-//! to compute all of a circuit's variables, its *signals*, from the inputs.
+//! Runs a [witness program](super::WitnessProgram) in Node.js.
 //!
 //! Node.js is about fifty times as fast as the interpreter in `witness.rs`, and is installed on
-//! every machine that has compiled the circuits. Without it, the caller falls back to the
-//! interpreter.
+//! every machine that has compiled the circuits.
 
 use super::WitnessError;
 use crate::Inputs;
@@ -49,7 +47,6 @@ pub(super) fn signals(program: &Path, inputs: &Inputs) -> Option<Result<Vec<Fr>,
     }
 }
 
-/// Decodes one signal of the script's output, a little-endian field element.
 fn element(bytes: &[u8; 32]) -> Result<Fr, WitnessError> {
     let mut bytes = *bytes;
     bytes.reverse();

@@ -21,7 +21,7 @@
 //! challenge depends on. Mistakes that the native formulas share with the circuit: `tests/verifier`
 //! holds those against ark-groth16.
 
-mod claims;
+mod assertions;
 mod equation;
 mod faults;
 mod instance;
@@ -32,7 +32,7 @@ mod random;
 use crate::common::Network;
 use ark_bn254::Fr;
 use ark_ff::BigInt;
-use claims::{Lines, Points, Sums};
+use assertions::{Lines, Points, Sums};
 use instance::{Instance, file};
 use proofs::{Embedded, Proofs};
 use random::Random;
@@ -50,7 +50,7 @@ use std::time::Instant;
 enum Kind {
     /// Nothing: must be accepted.
     Honest,
-    /// Words + p: the same classes, and must be accepted. Harmless, since all claims are
+    /// Words + p: the same classes, and must be accepted. Harmless, since all assertions are
     /// congruences and what is hashed is the word.
     Representative,
     /// A word plus or minus 1, negated, 0, or any other.
@@ -69,7 +69,7 @@ enum Kind {
     QuotientLimbs,
     /// C plus or minus 1 at an index.
     Carry,
-    /// Carries of any size, so that a false claim closes mod r.
+    /// Carries of any size, so that a false assertion closes mod r.
     WideCarries,
     /// Another y.
     Point,

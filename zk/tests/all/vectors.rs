@@ -11,7 +11,7 @@ use smt_types::claim::{Claim, Flow, Tiling};
 use smt_types::clock::{LevelEntry, SierpinskiClock};
 use smt_types::codec::Bounded;
 use smt_types::crypto::{Field, JubSecretKey, SecretKey, poseidon};
-use smt_types::header::{CertifiedHeader, HeaderSignature, LinkChanges, flow_fields};
+use smt_types::header::{CertifiedHeader, ChannelChanges, HeaderSignature, flow_fields};
 use smt_types::hierarchy::{GlobalPath, global_root};
 use smt_types::signer::{Checker, RealChecker};
 use smt_types::{
@@ -95,7 +95,7 @@ fn header(shard: ShardAddress, committee: &Committee, extreme: bool) -> Snapshot
         rules: Rules(if extreme { u16::MAX } else { 258 }),
         more: if extreme { largest_element() } else { poseidon(&[Field::ZERO]) },
         levels,
-        links: LinkChanges::default().digest(),
+        links: ChannelChanges::default().digest(),
     }
 }
 
@@ -262,7 +262,7 @@ fn certified(rows: &mut Vec<Row>) {
         let sign = |i: u8| header.sign(ReplicaIndex(i), &keys(i));
         let certified_by = |signatures: Vec<HeaderSignature>| CertifiedHeader {
             header: header.clone(),
-            changes: LinkChanges::default(),
+            changes: ChannelChanges::default(),
             signatures: Bounded::new(signatures).unwrap(),
         };
         for pair in [[0, 1], [0, 2], [1, 2]] {

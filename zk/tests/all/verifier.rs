@@ -24,7 +24,7 @@ use serde_json::{Map, Value, json};
 use smt_types::crypto::Field;
 use smt_zk::Inputs;
 use smt_zk::verifier::{
-    Claim, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight,
+    Assertion, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight,
     Word, carry_bits, comb_origin,
 };
 use std::path::PathBuf;
@@ -75,35 +75,35 @@ impl Row {
 }
 
 /// Rows for one instance.
-struct Rows<'a, C: Claim> {
+struct Rows<'a, C: Assertion> {
     instance: &'static str,
-    claim: &'a C,
+    assertion: &'a C,
     rows: &'a mut Vec<Row>,
 }
 
-impl<C: Claim> Rows<'_, C> {
+impl<C: Assertion> Rows<'_, C> {
     fn put(&mut self, what: &str, words: &[Word], closing: &Closing, verdict: Verdict) {
         let row = Row {
             what: what.into(),
             instance: self.instance,
-            inputs: self.claim.inputs(words, closing),
+            inputs: self.assertion.inputs(words, closing),
             verdict,
         };
         self.rows.push(row);
     }
 
-    /// The claim is true and accepted.
+    /// The assertion is true and accepted.
     fn accepted(&mut self, what: &str, words: &[Word]) -> Closing {
-        assert!(self.claim.holds(words), "{what}");
-        let closing = self.claim.close(words).unwrap();
+        assert!(self.assertion.holds(words), "{what}");
+        let closing = self.assertion.close(words).unwrap();
         self.put(what, words, &closing, Verdict::Accepted);
         closing
     }
 
-    /// The claim is false: one row, the equation's, is against the nearest that a prover gets.
+    /// The assertion is false: one row, the equation's, is against the nearest that a prover gets.
     fn refused(&mut self, what: &str, words: &[Word]) {
-        assert!(!self.claim.holds(words), "{what}");
-        let open = self.claim.close(words).unwrap_err();
+        assert!(!self.assertion.holds(words), "{what}");
+        let open = self.assertion.close(words).unwrap_err();
         self.put(what, words, &open.nearest, Verdict::Violates(1));
     }
 
@@ -116,7 +116,7 @@ impl<C: Claim> Rows<'_, C> {
         }
     }
 
-    /// Words replaced by word + p wherever that has 254 bits: the same claim.
+    /// Words replaced by word + p wherever that has 254 bits: the same assertion.
     fn other_representatives(&mut self, words: &[Word]) {
         let other: Vec<Word> =
             words.iter().map(|word| word.other_representative().unwrap_or(*word)).collect();
@@ -163,13 +163,14 @@ fn g1(rows: &mut Vec<Row>) {
     let infinity = G1Affine::identity();
     let all = |a: [Word; 4], b: [Word; 4]| [a, b].concat();
     let honest = all(G1Points::words(&one), G1Points::words(&two));
-    let mut claim = Rows { instance: "g1-points-2", claim: &G1Points, rows };
-    let closing = claim.accepted("two points", &honest);
-    claim
+    let mut assertion = Rows { instance: "g1-points-2", assertion: &G1Points, rows };
+    let closing = assertion.accepted("two points", &honest);
+    assertion
         .accepted("a point and infinity", &all(G1Points::words(&infinity), G1Points::words(&-two)));
-    claim.accepted("twice infinity", &all(G1Points::words(&infinity), G1Points::words(&infinity)));
-    claim.other_representatives(&honest);
-    claim.each_word_plus_one(&honest, 1);
+    assertion
+        .accepted("twice infinity", &all(G1Points::words(&infinity), G1Points::words(&infinity)));
+    assertion.other_representatives(&honest);
+    assertion.each_word_plus_one(&honest, 1);
     // Consistent squares of pairs that are no points.
     let [u, v] = [honest[0].value(), honest[1].value()];
     for (what, u, v) in [
@@ -180,9 +181,9 @@ fn g1(rows: &mut Vec<Row>) {
         ("U = 0 with V = 1", Fq::from(0u8), Fq::from(1u8)),
         ("x and y themselves", one.x, one.y),
     ] {
-        claim.refused(what, &all(G1Points::words_of(u, v), G1Points::words(&two)));
+        assertion.refused(what, &all(G1Points::words_of(u, v), G1Points::words(&two)));
     }
-    claim.accepted("negated point", &all(G1Points::words_of(-u, -v), G1Points::words(&two)));
+    assertion.accepted("negated point", &all(G1Points::words_of(-u, -v), G1Points::words(&two)));
     machinery::rows(rows, &honest, &closing);
 }
 

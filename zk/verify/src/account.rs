@@ -1,7 +1,6 @@
 //! Verifies an account's balance, or the account's absence, for the light client.
 //!
-//! This is the last part of a *path*, the Merkle proof that starts at a proven global cut. The
-//! caller has already followed the path to the roots of the shard's state.
+//! This is the last part of a [path](crate::path).
 //!
 //! The bytes are, in this order:
 //!
@@ -12,7 +11,7 @@
 //! Both proofs are in the encoding of smt-trie-proof.
 //!
 //! Each node of the trie holds the sum of the balances below it, and the root's sum is the shard's
-//! *supply*. Checking these sums keeps a dishonest committee from proving more money than its shard
+//! supply. Checking these sums keeps a dishonest committee from proving more money than its shard
 //! has: all balances that clients verify under one header add up to at most that header's supply.
 
 use crate::path_error::PathError;
@@ -33,9 +32,7 @@ pub struct Account {
 }
 
 impl Account {
-    /// Decodes an address and its two proofs from `rest`, and verifies them against the shard's
-    /// `state`. The address must belong to this shard, because any other shard could prove it
-    /// absent.
+    /// The address must belong to this shard, because any other shard could prove it absent.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Account, PathError> {
         let address: [u8; 32] = rest.array()?;
         if !state.contains(&address) {

@@ -1,7 +1,7 @@
 //! Checks that an account's balance in one proven state follows from its balance in an earlier one.
 //!
-//! The light client gets one proof *file* for each of the two states, and one for each payment in
-//! between. Verifying a file yields a `Path`, which holds the proven account or payment.
+//! The light client gets one proof file for each of the two states, and one for each payment in
+//! between.
 //!
 //! An account's seq counts its payments. So the two states tell exactly which outgoing payments
 //! must be present. Incoming payments are not numbered. Their sum follows from the balances, and
@@ -93,8 +93,6 @@ pub fn audit(
     turnover(first, last, &payments.iter().map(linked).collect::<Result<Vec<_>, _>>()?, fee)
 }
 
-/// Checks that `payments` are exactly the account's payments between the two states, and derives
-/// from the balances how much the account has received.
 fn turnover(
     before: &Account,
     after: &Account,

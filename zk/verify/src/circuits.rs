@@ -20,7 +20,6 @@ pub struct Circuit {
     pub vk_hash: [u8; 32],
 }
 
-/// Splits the contents of an embedded `.vk` file into the verifying key and its hash.
 const fn circuit_of(name: &'static str, file: &'static [u8; KEY_BYTES + 32]) -> Circuit {
     let (Some(key), Some(vk_hash)) = (file.first_chunk(), file.last_chunk()) else {
         panic!("both are shorter")

@@ -1,8 +1,4 @@
-//! The light client's limit on how far apart the two dates of a proof file may be.
-//!
-//! The file holds a proof that covers one header of each shard. It also holds a Merkle *path*
-//! through one of these headers, for example to an account. The first date is the time of the
-//! header in the path. The second is the time of the oldest header in the proof.
+//! The light client's limit on how far apart the [two dates](crate) of a proof file may be.
 
 /// The maximum time by which the header in a file's path may be newer than the proof's oldest
 /// header.

@@ -1,5 +1,5 @@
-//! Verifies Groth16 proofs on BN254 with one public input. Both the light client and the node use
-//! this for the proofs of the network's state. The points are named as in Groth's paper.
+//! Verifies Groth16 proofs on BN254 with one public input. The points are named as in Groth's
+//! paper.
 
 use alloc::vec::Vec;
 use ark_bn254::{Bn254, Fr, G1Affine, G1Projective, G2Affine};
@@ -47,7 +47,6 @@ pub enum KeyError {
     Delta,
 }
 
-/// Decodes a compressed value from the front of `rest`, and advances `rest` past it.
 fn next<T: CanonicalDeserialize>(rest: &mut &[u8], validate: Validate) -> Result<T, KeyError> {
     T::deserialize_with_mode(rest, Compress::Yes, validate).map_err(|_| KeyError::Malformed)
 }
@@ -68,8 +67,6 @@ impl VerifyingKey {
         VerifyingKey::read_with(bytes, Validate::No)
     }
 
-    /// Decodes a key, and rejects it if it has any of the faults in `KeyError`. `validate` selects
-    /// whether to also check that each point is in its group.
     fn read_with(bytes: &[u8], validate: Validate) -> Result<VerifyingKey, KeyError> {
         let rest = &mut { bytes };
         let alpha: G1Affine = next(rest, validate)?;

@@ -21,11 +21,8 @@ use alloc::vec::Vec;
 use ark_bn254::Fr;
 use ark_ff::AdditiveGroup as _;
 
-/// The BLAKE3 derive-key context for a header's digest.
 const CONTEXT: &str = "smt 2026-11-20 snapshot header";
-/// The maximum number of levels in a hierarchy of shards.
 const LEVEL_MAX: u8 = 9;
-/// The domain tag that precedes the fields in a leaf's hash.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
 
 /// The money that a shard has sent or received since genesis. There is one sum for each of the two
@@ -45,9 +42,7 @@ pub struct Header {
     pub epoch: u64,
     /// The time of the cut in microseconds since the Unix epoch, or 0 at genesis.
     pub time_us: u64,
-    /// The shard's state root.
     pub(crate) state: [u8; 32],
-    /// The sum of all balances in the shard.
     pub(crate) supply: u64,
     pub(crate) sent: Flows,
     pub(crate) received: Flows,
@@ -77,8 +72,7 @@ impl Header {
         digest: [0; 32],
     };
 
-    /// Decodes a header from the front of `rest`, and computes its digest. Fields that the light
-    /// client does not use are skipped, but the digest covers them. No signature is verified.
+    /// Decodes a header and computes its digest, but verifies no signature.
     pub(crate) fn read(rest: &mut Rest<'_>) -> Result<Header, Malformed> {
         let start = *rest;
         let network = rest.u32()?;
@@ -121,8 +115,6 @@ impl Header {
         })
     }
 
-    /// Computes the header's leaf in the Merkle tree of a global cut.
-    ///
     /// A leaf's tag and its number of inputs differ from those of inner nodes, so neither can be
     /// passed off as the other. The leaf includes the shard's level, which fixes the length of its
     /// Merkle path.

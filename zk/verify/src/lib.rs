@@ -2,10 +2,9 @@
 //! payment or a shared object in that state.
 //!
 //! Its input is a **file** that begins with a [`ProofFile`] of 326 bytes. This holds a version, a
-//! summary of the network's state, the Groth16 proof of that state, and the *opening*: the values
-//! needed to recompute the genesis hash. A **path** may follow, which is the Merkle proof of an
-//! account, a payment or a value in a shared object's state. The module [`path`] documents its
-//! bytes.
+//! summary of the network's state, the Groth16 proof of that state, and the [`Opening`] of the
+//! genesis hash. A **path** may follow, which is the Merkle proof of an account, a payment or a
+//! value in a shared object's state. The module [`path`] documents its bytes.
 //!
 //! [`verify_under`] receives a verifying key and the hash of the network's keys. It checks that the
 //! genesis hash commits to that hash and that the proof is valid, and then follows the path from
@@ -167,9 +166,7 @@ pub fn verify_development_within(
     max_gap: MaxGap,
 ) -> Result<Verified, Refused> {
     let state = ProofFile::read(&mut Rest(file))?.state;
-    // Find the built-in circuit that makes the global proof of a network with these keys.
     let circuit = top_circuit(&state.keys).ok_or(Refused::OtherKey)?;
-    // Skip the validation of the key's points, because a test validates the built-in keys.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
     verify_under_within(&key, &state.keys, file, genesis, max_gap)
 }
@@ -223,7 +220,6 @@ pub fn verify_under_within(
     if state.genesis != *genesis {
         return Err(Refused::Genesis);
     }
-    // Recompute the genesis hash from the opening, the supply and the hash of the keys.
     if !file.opening.opens(&state, &mut poseidon)? {
         return Err(Refused::Opening);
     }
@@ -235,7 +231,6 @@ pub fn verify_under_within(
         .then(|| path::verify(rest, &state.global_root, &mut poseidon))
         .transpose()?;
     let time_us = path.as_ref().map_or(state.oldest_us, |path| path.header.time_us);
-    // The default limit depends on the network's size, 3^level shards. Without a path the gap is 0.
     let max_us = max_gap.micros(path.as_ref().map_or(0, |path| path.header.level));
     if time_us.saturating_sub(state.oldest_us) > max_us {
         return Err(Refused::Gap { time_us, oldest_us: state.oldest_us, max_us });

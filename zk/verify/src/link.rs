@@ -4,7 +4,7 @@
 //! and so prove both sides of a fork. So a light client keeps its last proof file, and requires the
 //! next file to have a link to it. A link shows two things:
 //!
-//! - The shard's later *history*, a Merkle log with one entry per epoch, begins with its earlier
+//! - The shard's later history, a Merkle log with one entry per epoch, begins with its earlier
 //!   history. So no payment or operation of the earlier state is missing.
 //! - The later committee descends from the earlier committee through signed hand-overs. This stops
 //!   an attacker who has keys that were replaced before the earlier state. Such keys could still
@@ -19,7 +19,7 @@
 //!
 //! A hand-over's bytes are:
 //!
-//! - the *closing header*, which is a committee's last header and names its successor;
+//! - the closing header, which is a committee's last header and names its successor;
 //! - the first epoch of the committee that it closes (u64);
 //! - the number of members (u32), and each member's record (192), which begins with its ed25519
 //!   key;
@@ -36,13 +36,9 @@ use alloc::vec::Vec;
 use ark_bn254::Fr;
 use smt_trie_proof::{ConsistencyProof, HistoryRoot};
 
-/// The BLAKE3 derive-key context for a committee's digest.
 const COMMITTEE: &str = "smt 2026-11-20 committee";
-/// The size of a committee member's record, in bytes.
 const MEMBER_BYTES: usize = 192;
-/// The maximum number of members in a committee.
 const MEMBERS_MAX: usize = 27;
-/// The maximum number of hand-overs in a shard's lifetime.
 const HAND_OVERS_MAX: usize = 256;
 
 /// Why a file does not continue an earlier one.
@@ -96,7 +92,6 @@ pub enum LinkError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Link {
     pub(crate) epoch: u64,
-    /// The commitment to the shard's history up to `epoch`.
     pub(crate) history: [u8; 32],
     /// The hash of the committee that signs the epoch after `epoch`.
     pub(crate) next: Fr,
@@ -106,8 +101,7 @@ impl Link {
     /// Verifies that the link in `rest` ends at `header`. `history` is the commitment to the
     /// history in that header's state.
     ///
-    /// Returns the state from which the link starts. `Path::follows` later compares that state with
-    /// the client's earlier file.
+    /// Returns the state from which the link starts.
     pub(crate) fn verify(
         mut rest: Rest<'_>,
         header: &Header,

@@ -1,8 +1,6 @@
 //! Verifies a value in a shared object's state, or the value's absence, for the light client.
 //!
-//! This is the last part of a *path*, the Merkle proof that starts at a proven global cut. The
-//! caller has already followed the path to the root of the *object trie*, which covers the state of
-//! all objects in the shard.
+//! This is the last part of a [path](crate::path).
 //!
 //! The bytes are, in this order:
 //!
@@ -17,9 +15,7 @@ use crate::shard::State;
 use alloc::vec::Vec;
 use smt_trie_proof::{Proof, Root};
 
-/// The BLAKE3 derive-key context for a key in the object trie.
 const KEY_CONTEXT: &str = "smt 2026-12-22 object key";
-/// The BLAKE3 derive-key context for the hash that the object trie stores in place of a value.
 const VALUE_CONTEXT: &str = "smt 2026-12-22 object value";
 
 /// One entry of a shared object's state, as a verified path proves it.
@@ -37,9 +33,7 @@ pub struct ObjectEntry {
 }
 
 impl ObjectEntry {
-    /// Decodes an object's address, a key and the claimed value from `rest`, and verifies their
-    /// proof against the shard's `state`. The trie maps the hash of the address and the key to the
-    /// hash of the value.
+    /// The trie maps the hash of the address and the key to the hash of the value.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<ObjectEntry, PathError> {
         let object: [u8; 32] = rest.array()?;
         if !state.contains(&object) {

@@ -1,5 +1,5 @@
-//! Verifies *paths* for the light client. A path is a Merkle proof that starts at the proven root
-//! of a global cut. It leads to a shard's header, from there to the shard's state, and on to an
+//! Verifies paths for the light client. A path is a Merkle proof that starts at the proven root of
+//! a global cut. It leads to a shard's header, from there to the shard's state, and on to an
 //! account, a payment or a value in a shared object.
 //!
 //! The bytes are, in this order:
@@ -13,9 +13,8 @@
 //!   out, because it is the header's supply;
 //! - the bytes that are specific to the kind.
 //!
-//! A [link](mod@crate::link) may precede the path. It proves that the shard's history and committee
-//! continue those of an earlier state, so that a client can detect a fork. It is encoded as the
-//! byte 5, its length (u32) and its bytes.
+//! A [link](mod@crate::link) may precede the path. Such a link is encoded as the byte 5, its length
+//! (u32) and its bytes.
 
 use crate::account::Account;
 use crate::header::Header;
@@ -39,7 +38,6 @@ pub struct Path {
     pub header: Header,
     /// The account, payment or value at the end of the path.
     pub shown: Shown,
-    /// The commitment to the shard's history in this state.
     history: [u8; 32],
     /// The earlier state that this state is proven to continue, if the path came with a link.
     link: Option<Link>,
@@ -123,7 +121,6 @@ impl Shown {
     }
 }
 
-/// Verifies a path against a global root, along with its link if it has one.
 pub(crate) fn verify(
     mut rest: Rest<'_>,
     global_root: &[u8; 32],
@@ -135,7 +132,6 @@ pub(crate) fn verify(
         link = Some(Rest(rest.take(length)?));
         kind = rest.u8()?;
     }
-    // Read the header and the roots of its state, and verify them against the global root.
     let state = State::open(&mut rest, global_root, poseidon)?;
     let shown = match kind {
         1 => Shown::Account(Account::verify(&state, rest)?),

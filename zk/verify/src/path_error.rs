@@ -1,8 +1,4 @@
-//! The light client's errors for a *path*, the Merkle proof from a proven global root to an
-//! account, a payment or an object's value.
-//!
-//! A path may come with a *link*, which proves that the shard's state continues an earlier state. A
-//! shard's *supply* is the sum of its balances, as its header declares it.
+//! The light client's errors for a [path](crate::path) and its [link](mod@crate::link).
 
 use crate::read::Malformed;
 

@@ -1,11 +1,9 @@
 //! Verifies for the light client that a shard has executed a payment.
 //!
-//! This is the last part of a *path*, the Merkle proof that starts at a proven global cut. The
-//! caller has already followed the path to the roots of the shard's state.
+//! This is the last part of a [path](crate::path).
 //!
 //! The payer must have signed the payment, and the payment must be in the trie of an epoch's
-//! transactions. That trie's root must be in the shard's *history*, a Merkle log with one entry per
-//! epoch.
+//! transactions. That trie's root must be in the shard's history.
 //!
 //! The bytes are, in this order:
 //!
@@ -26,13 +24,11 @@ use crate::shard::{State, history_commitment};
 use crate::signature::is_signed;
 use smt_trie_proof::{InclusionProof, Proof, Root};
 
-/// The BLAKE3 derive-key contexts of the hashes in a payment's path.
 const ADDRESS: &str = "smt 2026-11-20 account address";
 const PAYMENT: &str = "smt 2026-11-20 payment";
 const TRANSACTION_KEY: &str = "smt 2026-11-20 transaction key";
 const EPOCH_TRANSACTIONS: &str = "smt 2026-11-20 epoch transactions";
 
-/// The size limit for a plain memo, in bytes.
 const MEMO_MAX: usize = 64;
 
 /// The size limit for a memo that calls an object's method, in bytes. Such a memo begins with the
@@ -64,9 +60,6 @@ fn is_object(address: &[u8; 32]) -> bool {
 }
 
 impl Payment {
-    /// Decodes a signed payment and its proofs from `rest`, and verifies them against the `state`
-    /// of the payer's shard. Checks that the payment is well-formed and signed by its payer, that
-    /// the epoch's trie is in the shard's history, and that this trie has the payment in its slot.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Payment, PathError> {
         let start = rest;
         let (network, key) = (rest.u32()?, rest.array()?);

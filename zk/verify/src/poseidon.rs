@@ -1,5 +1,4 @@
-//! The Poseidon hash over the scalar field of BN254, with circom's parameters. The light client
-//! uses it to recompute the circuits' hashes, such as those of headers and claims.
+//! The Poseidon hash over the scalar field of BN254, with circom's parameters.
 //!
 //! The S-box is x^5. There are 8 full rounds, and the number of partial rounds depends on the
 //! state's width. The round constants and the matrix are generated with the Grain LFSR, so this
@@ -15,7 +14,6 @@ use ark_ff::{
 const FULL: usize = 8;
 /// The number of partial rounds for a state of 2, 3, … elements.
 const PARTIAL: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
-/// The maximum number of inputs of one hash.
 const INPUTS_MAX: usize = 12;
 /// The size in bits of a number that is drawn from the LFSR.
 const BITS: u32 = 254;
@@ -113,22 +111,17 @@ impl Grain {
 /// The Poseidon permutation for one width, with its constants. Generating them takes a fraction of
 /// a millisecond.
 struct Permutation {
-    /// The number of partial rounds, which apply the S-box only to the first element.
     partial: usize,
-    /// The round constants, one for each element of the state in each round.
     constants: Vec<Fr>,
-    /// The MDS matrix, row by row.
     matrix: Vec<Vec<Fr>>,
 }
 
 impl Permutation {
-    /// Generates the round constants and the matrix for a state of `width` elements, from 2 to 13.
     fn new(width: usize) -> Permutation {
         let partial = PARTIAL[width - 2];
         let mut grain = Grain::new(width as u64, partial as u64);
         let mut constants = Vec::with_capacity((FULL + partial) * width);
         while constants.len() < (FULL + partial) * width {
-            // Skip a number that is not below the modulus.
             constants.extend(Fr::from_bigint(grain.number()));
         }
         // Draw the numbers x_i and y_j for the matrix. The paper draws again if two of them are
@@ -168,7 +161,6 @@ impl Permutation {
     }
 }
 
-/// Reduces a number from the LFSR modulo the field's order.
 fn reduced(number: BigInt<4>) -> Fr {
     // The number is below 2^254, which is less than twice the modulus, so one subtraction is
     // enough.
@@ -179,7 +171,6 @@ fn reduced(number: BigInt<4>) -> Fr {
     })
 }
 
-/// A Poseidon hasher that generates the permutation for each width when it is first needed.
 #[derive(Default)]
 pub(crate) struct Poseidon([Option<Permutation>; INPUTS_MAX]);
 

@@ -13,7 +13,6 @@ pub struct Malformed(pub(crate) &'static str);
 pub(crate) struct Rest<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Rest<'a> {
-    /// Consumes and returns the next `count` bytes. Fails if fewer are left.
     pub(crate) fn take(&mut self, count: usize) -> Result<&'a [u8], Malformed> {
         let (taken, rest) = self.0.split_at_checked(count).ok_or(Malformed("it ends early"))?;
         self.0 = rest;
@@ -49,13 +48,11 @@ impl<'a> Rest<'a> {
         &start.0[..start.0.len() - self.0.len()]
     }
 
-    /// Checks that all bytes have been read.
     pub(crate) fn end(&self) -> Result<(), Malformed> {
         if self.0.is_empty() { Ok(()) } else { Err(Malformed("bytes after the end")) }
     }
 }
 
-/// Returns the BLAKE3 hash of the concatenated `parts`, under a derive-key context.
 pub(crate) fn hash(context: &str, parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_derive_key(context);
     for part in parts {

@@ -1,6 +1,6 @@
 //! Verifies the part that all of the light client's Merkle proofs have in common. It leads from the
 //! proven root of a global cut to a shard's header, and from there to the roots of the shard's
-//! state. The proof of an account, a payment or an object's value continues from these roots.
+//! state.
 
 use crate::header::Header;
 use crate::path_error::PathError;
@@ -9,7 +9,6 @@ use crate::read::{Malformed, Rest, element, hash};
 use ark_bn254::Fr;
 use smt_trie_proof::{HistoryRoot, leading_trits};
 
-/// The BLAKE3 derive-key contexts for a shard's state root and for the commitment to its history.
 const STATE_CONTEXT: &str = "smt 2026-11-20 shard state";
 const HISTORY_CONTEXT: &str = "smt 2026-11-20 history root";
 /// The number of trits that [`leading_trits`] returns.
@@ -24,17 +23,12 @@ pub(crate) fn history_commitment(root: &HistoryRoot) -> [u8; 32] {
 /// The roots of a shard's state, verified against a proven global root.
 pub(crate) struct State {
     pub(crate) header: Header,
-    /// The root hash of the account trie.
     pub(crate) accounts: [u8; 32],
-    /// The commitment to the shard's history.
     pub(crate) history: [u8; 32],
-    /// The root hash of the object trie.
     pub(crate) objects: [u8; 32],
 }
 
 impl State {
-    /// Reads a header and the roots of its state from `rest`. Verifies that the header is under
-    /// `global_root`, and that the roots hash to the header's state root.
     pub(crate) fn open(
         rest: &mut Rest<'_>,
         global_root: &[u8; 32],
@@ -70,8 +64,6 @@ impl State {
     }
 }
 
-/// Computes the root of a ternary Merkle tree from the leaf at `index`, reading two siblings per
-/// level from `rest`.
 fn root_from_leaf(
     leaf: Fr,
     level: u8,

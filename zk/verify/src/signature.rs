@@ -8,8 +8,6 @@ use curve25519_dalek::scalar::Scalar;
 use curve25519_dalek::traits::IsIdentity as _;
 use sha2::{Digest as _, Sha512};
 
-/// Returns whether `signature` is a valid signature of `message` under `key`. This takes about 60
-/// µs.
 pub(crate) fn is_signed(key: &[u8; 32], message: &[u8; 32], signature: &[u8; 64]) -> bool {
     let [mut r, mut s] = [[0; 32]; 2];
     r.copy_from_slice(&signature[..32]);

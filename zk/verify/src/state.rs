@@ -1,9 +1,8 @@
-//! Encodes and decodes the *proof file*, with which a light client verifies a network's state. The
-//! file holds a summary of that state, its Groth16 proof, and an *opening*.
+//! Encodes and decodes the [`ProofFile`], with which a light client verifies a network's state.
 //!
-//! The client trusts only the genesis hash. The opening holds the inputs of this hash that are not
-//! in the state. So the client can recompute the hash, which authenticates the verifying keys, the
-//! money supply and the Merkle root at genesis.
+//! The client trusts only the genesis hash. The file's [`Opening`] holds the inputs of this hash
+//! that are not in the state. So the client can recompute the hash, which authenticates the
+//! verifying keys, the money supply and the Merkle root at genesis.
 
 use crate::groth16::PROOF_BYTES;
 use crate::header::Header;
@@ -12,7 +11,6 @@ use crate::read::{Malformed, Rest, element, halves};
 use alloc::vec::Vec;
 use ark_bn254::Fr;
 
-/// The domain tag that precedes the fields in a claim's hash.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0\0smt claim");
 /// The number of sums that a claim has for money crossing its triangle's border. There are six
 /// levels with two sibling triangles each, and a sum sent and a sum received for each sibling.
@@ -51,7 +49,6 @@ pub struct State {
 }
 
 impl State {
-    /// Decodes a state from the front of `rest`, without validating it.
     fn read(rest: &mut Rest<'_>) -> Result<State, Malformed> {
         Ok(State {
             keys: rest.array()?,
@@ -95,8 +92,7 @@ pub fn padding(level: u8, span: u8) -> u8 {
 }
 
 impl Opening {
-    /// Decodes an opening from the front of `rest`. Rejects a padding that would make the tree
-    /// taller than the largest `Step`.
+    /// Rejects a padding that would make the tree taller than the largest `Step`.
     fn read(rest: &mut Rest<'_>) -> Result<Opening, Malformed> {
         let opening = Opening {
             network: rest.u32()?,
@@ -113,9 +109,6 @@ impl Opening {
 
     /// Returns whether this opening, together with the supply and the keys in `state`, hashes to
     /// the state's genesis hash.
-    ///
-    /// # Errors
-    /// [`Malformed`] if a root or hash is not below the modulus.
     pub(crate) fn opens(&self, state: &State, poseidon: &mut Poseidon) -> Result<bool, Malformed> {
         let [high, low] = halves(&self.file);
         let root = element(&self.global_root)?;
@@ -157,8 +150,6 @@ pub struct ProofFile {
 }
 
 impl ProofFile {
-    /// Decodes a proof file from the front of `rest`, without verifying it. Any further bytes, such
-    /// as the Merkle proof of an account, stay in `rest`.
     pub(crate) fn read(rest: &mut Rest<'_>) -> Result<ProofFile, Malformed> {
         if rest.array()? != [PROOF_FILE_VERSION] {
             return Err(Malformed("not version 1; for a later version, install a newer release"));
@@ -215,8 +206,6 @@ impl ProofFile {
         self.claim_with(&mut Poseidon::default())
     }
 
-    /// Computes the public input like `claim`, but reuses the caller's hasher, which caches
-    /// Poseidon's constants.
     pub(crate) fn claim_with(&self, poseidon: &mut Poseidon) -> Result<Fr, Malformed> {
         let ProofFile { state, opening, .. } = self;
         let [origin, root] = opening

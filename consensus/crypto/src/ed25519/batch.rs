@@ -1,5 +1,4 @@
-//! Batch verification of ed25519 signatures. This file builds the batch equation and chooses the
-//! implementation, or *engine*, that evaluates it.
+//! Batch verification of ed25519 signatures.
 //!
 //! A signature (R, S) under the key A is valid if 8·(S·B − k·A − R) = 0, where B is the base point
 //! and k = H(R ‖ A ‖ message). A batch checks that 8·Σ zᵢ·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ) = 0 for pseudorandom
@@ -16,7 +15,6 @@
 //! vector. For a batch of 1,024 it needs half of dalek's time, or a quarter if the processor also
 //! has IFMA, the 52-bit multiply-add. With AVX2 this approach gains too little. So without AVX-512
 //! dalek computes the sum, and each key found in a [`KeyCache`] saves one square root.
-//! `benches/signatures.rs` compares all variants.
 //!
 //! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ). The factor 8 puts Eᵢ into the group of
 //! prime order ℓ, whatever small-order components A and R have. If every Eᵢ is 0, so is the sum. If
@@ -40,10 +38,9 @@ use sha2::{Digest as _, Sha512};
 #[cfg(target_arch = "x86_64")]
 use super::lanes;
 
-/// The implementation that evaluates the batch's sum.
+/// The implementation that evaluates the batch equation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Engine {
-    /// `curve25519-dalek`, with whichever backend it selects for this processor.
     Portable,
     /// Our AVX-512 implementation of Pippenger's method. The field is the window width, which is
     /// the size of the digits that coefficients are split into: 4 or 8 bits.
@@ -65,7 +62,6 @@ const NARROW_LANES_FROM: usize = 24;
 const WIDE_FROM: usize = 144;
 
 impl Engine {
-    /// Chooses the fastest engine for `count` signatures on this processor.
     pub(super) fn for_batch(count: usize) -> Engine {
         #[cfg(target_arch = "x86_64")]
         if lanes::available()
@@ -87,7 +83,6 @@ impl Engine {
             Engine::Portable => 0,
             #[cfg(target_arch = "x86_64")]
             Engine::Lanes(width) => {
-                // `lanes::bias` covers 64 bits, so repeat it in both halves.
                 u128::from(lanes::bias(width)) << 64 | u128::from(lanes::bias(width))
             }
         }
@@ -103,7 +98,6 @@ pub(super) fn challenge(r: &[u8; 32], key: &PublicKey, message: &[u8]) -> Scalar
 /// The terms of the batch equation, with all signs flipped. The batch is valid if their sum has
 /// small order, which means that 8 times the sum is 0.
 struct Sum {
-    /// The coefficient of the base point.
     base: Scalar,
     /// Each distinct key, with its coefficient.
     keys: Vec<(PublicKey, Scalar)>,
@@ -112,8 +106,6 @@ struct Sum {
 }
 
 impl Sum {
-    /// Builds the terms for `items`. Returns `None` if some S is not below ℓ, which makes that
-    /// signature invalid.
     #[allow(clippy::arithmetic_side_effects, reason = "scalars mod ℓ: no result is out of range")]
     fn of(items: &[Item], bias: u128) -> Option<Sum> {
         // Seed the coefficients with a hash of the whole batch. All fields have a fixed width, so
@@ -154,7 +146,6 @@ impl Sum {
         Some(sum)
     }
 
-    /// Evaluates the sum with dalek, and returns whether it has small order.
     fn is_small_portable(&self, cache: Option<&KeyCache>) -> bool {
         let scalars = self.keys.iter().map(|(_, scalar)| *scalar).chain([self.base]);
         let keys = self
@@ -170,8 +161,6 @@ impl Sum {
         sum.is_some_and(|sum| sum.mul_by_cofactor().is_identity())
     }
 
-    /// Evaluates the sum with AVX-512 and windows of `width` bits, and returns whether it has small
-    /// order.
     #[cfg(target_arch = "x86_64")]
     fn is_small_in_lanes(&self, width: u32) -> bool {
         let keys = self.keys.iter().map(|(key, scalar)| (key.0, scalar));
@@ -188,7 +177,6 @@ impl Sum {
     }
 }
 
-/// Returns whether all of `items` are valid.
 pub(super) fn all_valid(engine: Engine, items: &[Item], cache: Option<&KeyCache>) -> bool {
     let Some(sum) = Sum::of(items, engine.bias()) else { return false };
     match engine {

@@ -1,9 +1,8 @@
 //! Evaluates the ed25519 verification equations with AVX-512, on eight points at a time: one in
 //! each *lane* of a vector.
 //!
-//! `ed25519.rs` calls this module for single signatures of committee members, and `batch.rs` for
-//! batches. Both equations hold if a sum of multiples of points has *small* order, which means that
-//! 8 times the sum is the neutral point.
+//! An equation holds if a sum of multiples of points has *small* order, which means that 8 times
+//! the sum is the neutral point.
 //!
 //! The submodules must run only on a processor with AVX-512. This file wraps them in safe
 //! functions.
@@ -27,13 +26,10 @@ pub(super) use field::has_ifma;
 pub(super) use fixed::Table;
 pub(super) use sum::{Term, bias};
 
-/// Returns whether this processor has AVX-512.
 pub(super) fn available() -> bool {
     is_x86_feature_detected!("avx512f")
 }
 
-/// Returns whether this processor has AVX-512, for tests that need it. If not, prints the line that
-/// the test report counts as a skip.
 #[cfg(test)]
 pub(super) fn available_or_skip() -> bool {
     if !available() {
@@ -42,9 +38,7 @@ pub(super) fn available_or_skip() -> bool {
     available()
 }
 
-/// Returns whether 8 times the sum of all terms is the neutral point. A term is a point times a
-/// coefficient, which has 256 bits in `long` and 128 bits in `short`. `width` is the window width
-/// of Pippenger's method, 4 or 8 bits.
+/// Returns whether 8 times the sum of all terms is the neutral point.
 #[allow(
     unsafe_code,
     reason = "a function compiled for more than the baseline may only run where that exists"
@@ -97,7 +91,6 @@ pub(super) fn is_small_fixed(terms: [(&Table, Scalar); 2], r: &[u8; 32]) -> bool
     unsafe { fixed::is_small(terms, r) }
 }
 
-/// Splits a 128-bit coefficient into two words, the low word first.
 pub(super) fn words(bits: u128) -> [u64; 2] {
     [bits as u64, (bits >> 64) as u64]
 }

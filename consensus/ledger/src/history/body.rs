@@ -1,8 +1,8 @@
-//! The *body* of a cut: the payments, credits and log entries of one epoch, in full.
+//! The [`Body`] of a cut: the payments, credits and log entries of one epoch, in full.
 //!
 //! A shard's history holds only the root of a Merkle trie over each epoch's transactions. The
-//! archive keeps the bodies, so that it can rebuild that *transaction trie* and prove a transaction
-//! after the replicas have pruned the epoch.
+//! archive keeps the bodies, so that it can rebuild that trie and prove a transaction after the
+//! replicas have pruned the epoch.
 
 use super::{Entry, Fate, Transactions};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -41,10 +41,9 @@ pub struct RanEntry {
 }
 
 impl RanEntry {
-    /// Combines a log entry with the outcomes and events that the store holds for its items.
     fn stored(entry: log::Entry, reader: &dyn Reader) -> RanEntry {
         let ran = |(id, ordinal, outcome)| {
-            RanOperation::new(id, ordinal, &outcome, &stored::notes(reader, &id).events)
+            RanOperation::new(id, ordinal, &outcome, &stored::outputs(reader, &id).events)
         };
         let outcomes = stored::outcomes(reader, &entry).into_iter().map(ran).collect();
         RanEntry { header: entry.signed.header, items: entry.items.into_inner(), outcomes }

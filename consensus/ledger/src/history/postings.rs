@@ -1,4 +1,4 @@
-//! Derives from a cut's body how each balance has changed. An account's *postings* since the
+//! Derives from a cut's body how each balance has changed. An account's [`Posting`]s since the
 //! network's founding add up to its balance, also across restarts.
 
 use super::Body;
@@ -54,7 +54,6 @@ pub fn postings(body: &Body, shard: ShardAddress, fee: Amount) -> Vec<Posting> {
         (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee, false)
     });
     // A cut records the total that the shard's fee account has collected as a special credit.
-    // Separate that credit from the ordinary ones.
     let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
         body.credits.iter().partition(|credit| credit.is_fees_of(shard));
     let credits =

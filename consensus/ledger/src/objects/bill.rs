@@ -1,7 +1,4 @@
-//! The *bill* of a call: an itemized record of what a program has spent its fuel on.
-//!
-//! Host functions charge their fuel through the bill, which keeps one line for each kind of work,
-//! such as reads or writes. The rest of the used fuel went into WebAssembly instructions.
+//! The [`Bill`] of a call: an itemized record of what a program has spent its fuel on.
 //!
 //! The bill has two uses. It determines how much the call takes from the shard's fuel budget, and
 //! it provides the text of an `out_of_fuel` failure. All replicas must agree on both.
@@ -30,8 +27,6 @@ pub(super) enum Expense {
     Host,
 }
 
-/// The texts for each `Expense`: its name in the singular, its name in the plural, and the advice
-/// for a call that has spent most of its fuel on this expense.
 const EXPENSE_TEXTS: [[&str; 3]; 6] = [
     ["start", "starts", "Call fewer objects, or send them messages"],
     ["read", "reads", "Read fewer or smaller entries: use an index, a range or pages"],
@@ -49,11 +44,9 @@ const EXPENSE_TEXTS: [[&str; 3]; 6] = [
     ["other host call", "other host calls", "Move calls such as `now()` and `log!` out of loops"],
 ];
 
-/// The advice for a call that has spent most of its fuel on instructions.
 const COMPUTE_LESS: &str =
     "Look for an endless loop, decode less, or split the work over several calls";
 
-/// One line of the bill: how often an expense has occurred, and its total fuel.
 #[derive(Clone, Copy, Debug, Default)]
 struct Line {
     count: u64,
@@ -63,9 +56,7 @@ struct Line {
 /// The expenses of a call, including those of its nested calls.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Bill {
-    /// One line for each `Expense`, in the order of the variants.
     lines: [Line; EXPENSE_TEXTS.len()],
-    /// The kind of the most recent expense.
     current: Expense,
     /// The charge at which the fuel ran out, if any: its kind, its price, and the fuel that was
     /// left.
@@ -98,7 +89,6 @@ impl Bill {
         rest
     }
 
-    /// Adds the bill of a nested call.
     pub(super) fn include(&mut self, inner: &Bill) {
         self.lines
             .iter_mut()
@@ -108,7 +98,6 @@ impl Bill {
         self.note_memory(inner.memory_bytes);
     }
 
-    /// Records that a program in this call has used a memory of `bytes` bytes.
     pub(super) fn note_memory(&mut self, bytes: usize) {
         self.memory_bytes = self.memory_bytes.max(bytes);
     }
@@ -129,9 +118,7 @@ impl Bill {
     /// Returns a text that tells the developer why the call ran out of its `given` fuel, with the
     /// largest expenses first.
     ///
-    /// `allowed` is the maximum fuel that the call could have been given. If it was given less, the
-    /// text points that out. If it was given the maximum, the text advises how to reduce the
-    /// largest expense.
+    /// `allowed` is the maximum fuel that the call could have been given.
     pub(super) fn explain(&self, given: u64, allowed: u64) -> String {
         let used = given.saturating_sub(self.unpaid.map_or(0, |(.., left)| left));
         let mut parts = vec![(self.instructions(used), "instructions".to_owned(), COMPUTE_LESS)];
@@ -172,7 +159,6 @@ impl Bill {
     }
 }
 
-/// Formats a number with commas as thousands separators.
 fn grouped(number: u64) -> String {
     if number < 1_000 {
         number.to_string()

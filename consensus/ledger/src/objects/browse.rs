@@ -1,9 +1,5 @@
-//! Read-only listings of a shard's objects in the live state, with which the RPC server lets
+//! Read-only listings of a shard's objects and their [entries](super::StateEntry), with which
 //! clients inspect objects without calling them.
-//!
-//! In this file, an *entry* is a key and its value that an object's program has stored. The entries
-//! of all objects are in one ordered map, where the *full key* is the object's address followed by
-//! the program's key.
 
 use super::description::Description;
 use super::instance::Instance;
@@ -50,7 +46,6 @@ impl LiveObjects {
     /// Iterates over the objects that the registry has created, in the order of their addresses.
     /// Each comes with its [`instance`](Self::instance), the record of its program and owner.
     pub fn instances(&self) -> impl Iterator<Item = (Address, Instance)> {
-        // The registry keeps each record under the prefix for "object" and the object's address.
         let rows = self.states.with_prefix(full_key(&self.registry, &records::key("object", &[])));
         rows.filter_map(|(key, value)| Some((Address(*key.last_chunk()?), decode(value)?)))
     }
@@ -84,8 +79,8 @@ impl LiveObjects {
     #[must_use]
     pub fn select(&self, object: &Address, selection: Selection<'_>) -> Vec<StateEntry> {
         let prefix = full_key(object, selection.prefix);
-        // Compute the range of full keys. Appending a zero byte gives the next possible key. The
-        // keys up to `before_own` hold the ledger's bookkeeping for the object, and are left out.
+        // Appending a zero byte gives the next possible key. The keys up to `before_own` hold the
+        // ledger's bookkeeping for the object, and are left out.
         let successor = |key: Vec<u8>| [key, vec![0]].concat();
         let mut range = successor(before_own(&object.0)).max(prefix.clone())..after_all(&prefix);
         match selection.after {

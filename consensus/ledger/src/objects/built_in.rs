@@ -1,5 +1,4 @@
 //! Decodes arguments and encodes answers in CBOR for the built-in programs, such as the registry.
-//! These programs are part of the ledger instead of being WebAssembly modules.
 
 use super::failure::{invalid_arguments, refuse};
 use ciborium::Value;
@@ -7,8 +6,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_types::operation::{Failure, Outcome};
 
-/// The first byte of an empty CBOR array. For up to 23 items, the length is in this byte's low
-/// bits.
 const ARRAY: usize = 0x80;
 
 /// Decodes a method's arguments, which must be a CBOR array of exactly `count` items. No item may
@@ -30,7 +27,6 @@ pub(super) fn read<T: DeserializeOwned>(
     read.ok_or_else(|| invalid_arguments(format!("{usage}, as a CBOR array")))
 }
 
-/// Encodes a method's return value as CBOR.
 pub(super) fn answer<T: Serialize + ?Sized>(value: &T) -> Outcome {
     let mut bytes = Vec::new();
     ciborium::into_writer(value, &mut bytes).map_err(unwritten)?;

@@ -1,22 +1,14 @@
-//! One call of an object's method: its context, its reads and writes, and the fuel that they cost.
+//! One call of an object's method: its context, its reads and writes of
+//! [entries](super::StateEntry), and the fuel that they cost.
 //!
 //! A program reaches the ledger only through a `Call`. The call buffers all changes, and the ledger
 //! applies them only if the call succeeds. A call can read only what is identical on all replicas,
-//! so equal logs produce equal states.
-//!
-//! This file uses these terms:
-//!
-//! - An *entry* is a key and its value in an object's state.
-//! - A *full key* is the object's address followed by the program's key. The entries of all objects
-//!   are in one map, `States`, under their full keys.
-//! - A *query* is a read-only call that one replica runs for a client, outside the shard's log.
-//! - The *bill* is the record of what the call has spent its fuel on, by kind of expense.
-//! - The *notes* are the call's outputs besides its answer: events, debug log, outgoing payments
-//!   and messages, and the list of the objects that it has called.
+//! so equal logs produce equal states. A [query](super::LiveObjects::query) is a read-only call
+//! that one replica runs outside the log.
 
 use super::bill::{Bill, Expense};
+use super::change_log::VOLATILE;
 use super::failure::{out_of_fuel, read_only, refuse};
-use super::journal::VOLATILE;
 use super::queue::Request;
 use super::size::Storage;
 use super::state::{
@@ -26,23 +18,18 @@ use super::state::{
 use smt_consensus::budget::{ITEM_BYTES, ITEM_BYTES_MAX};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{
-    Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, MAX_OPERATION_BYTES, Notes, Outcome,
+    Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, MAX_OPERATION_BYTES, Outcome, Outputs,
 };
 use smt_types::{Address, Amount, Digest, Seq};
 use std::cmp::Ordering;
 use std::fmt::Debug;
 use std::ops::Bound;
 
-/// The size limit of a call's debug log, in bytes.
 pub(super) const MAX_LOG_BYTES: usize = 4 << 10;
-/// The size limit of all events of a call together, in bytes.
 pub(super) const MAX_EVENT_BYTES: usize = 64 << 10;
 
-/// The base fuel of a call.
 pub(super) const CALL_FUEL: u64 = 10_000;
-/// The base fuel of reading an entry.
 pub(super) const READ_FUEL: u64 = 2_000;
-/// The base fuel of writing an entry.
 pub(super) const WRITE_FUEL: u64 = 5_000;
 /// The fuel for each byte that is copied, in addition to the base fuel.
 pub(crate) const BYTE_FUEL: u64 = 2;
@@ -55,7 +42,6 @@ pub(crate) const BYTE_FUEL: u64 = 2;
 /// programs that check only their remaining fuel.
 pub(super) const STORED_BYTE_FUEL: u64 = 10;
 
-/// The fuel for skipping, during a search, an entry that this call has removed.
 const SKIP_FUEL: u64 = 16;
 
 /// The maximum fuel that a call may have, regardless of how much its caller allows.
@@ -122,23 +108,15 @@ impl Context {
 /// The key ranges that a call has read, each as its first and last key.
 pub(crate) type Reads = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// The interface through which a call makes nested calls to other objects of its shard. The live
-/// state, `LiveObjects`, implements it.
 pub(super) trait Shard: Debug + Send + Sync {
-    /// Returns whether clients and other objects are allowed to call this method of a program.
     fn offers(&self, program: &Digest, method: u32) -> bool;
 
-    /// Returns whether this method of a program handles replies to messages.
     fn takes_replies(&self, program: &Digest, method: u32) -> bool;
 
-    /// Returns the settings that determine the storage limit of each object and key.
     fn storage(&self) -> Storage;
 
-    /// Calls a public method of the object that the call's context names.
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called;
 
-    /// Calls `init` of the object that the call's context names, which the operation has just
-    /// created.
     fn init(&self, call: Call, arguments: &[u8]) -> Called;
 }
 
@@ -150,7 +128,6 @@ pub struct Call {
     pub(super) is_query: bool,
     /// The object's address, which is the prefix of all keys of its state.
     pub(super) base: Vec<u8>,
-    /// The state of all objects, without the uncommitted `changes`.
     pub(super) states: States,
     /// The shard through which this call reaches other objects, or `None` during an upgrade.
     pub(super) objects: Option<Box<dyn Shard>>,
@@ -164,7 +141,6 @@ pub struct Call {
     pub(super) reads: Reads,
     /// Whether the program has asked for its caller, so that its answer can depend on the caller.
     pub(super) has_read_caller: bool,
-    /// The fuel that is left.
     pub(super) fuel: u64,
     pub(super) bill: Bill,
     /// Whether the object is removed if this call succeeds.
@@ -174,13 +150,11 @@ pub struct Call {
     pub(super) latest: Option<(Address, Option<Seq>)>,
     /// The money that goes to the caller with the answer. Only the registry makes refunds.
     pub(super) refund: Amount,
-    pub(super) notes: Notes,
+    pub(super) outputs: Outputs,
 }
 
-/// The result and the effects of a finished call.
 pub(crate) struct Called {
     pub(crate) outcome: Outcome,
-    /// The changes to the state. They are empty if the call has failed.
     pub(crate) changes: Changes,
     pub(crate) reads: Reads,
     /// Whether the program has asked for its caller. Nested calls do not count, because their
@@ -190,9 +164,7 @@ pub(crate) struct Called {
     /// or was given less.
     pub(crate) fuel: u64,
     pub(super) bill: Bill,
-    pub(crate) notes: Notes,
-    /// The requests that the ledger carries out after the call, such as scheduling. They are empty
-    /// if the call has failed.
+    pub(crate) outputs: Outputs,
     pub(super) requests: Vec<(Address, Request)>,
     pub(super) refund: Amount,
 }
@@ -201,24 +173,23 @@ impl Called {
     /// Turns a finished call into a failed one. Its effects are dropped, but its fuel stays spent
     /// and its debug log is kept.
     pub(super) fn fail(self, failure: Failure) -> Called {
-        let notes = Notes { log: self.notes.log, ..Notes::default() };
+        let outputs = Outputs { log: self.outputs.log, ..Outputs::default() };
         Called {
             reads: self.reads,
             fuel: self.fuel,
             bill: self.bill,
-            notes,
+            outputs,
             ..Called::failed(failure)
         }
     }
 
-    /// Returns the fuel that the call takes from the shard's budget.
     pub(super) fn budget_fuel(&self) -> u64 {
         self.bill.budget_fuel(self.fuel)
     }
 
     /// Returns the result of an operation that failed before its program was called.
     pub(crate) fn failed(failure: Failure) -> Called {
-        let (changes, reads, notes) = (Changes::new(), Reads::new(), Notes::default());
+        let (changes, reads, outputs) = (Changes::new(), Reads::new(), Outputs::default());
         Called {
             outcome: Err(failure),
             changes,
@@ -226,14 +197,13 @@ impl Called {
             has_read_caller: false,
             fuel: CALL_FUEL,
             bill: Bill::default(),
-            notes,
+            outputs,
             requests: Vec::new(),
             refund: Amount::ZERO,
         }
     }
 }
 
-/// Returns the failure for a key that programs are not allowed to use.
 fn bad_key() -> Failure {
     refuse(
         "bad_key",
@@ -242,7 +212,6 @@ fn bad_key() -> Failure {
 }
 
 impl Call {
-    /// Creates a call that may change the state, with `fuel` to spend.
     pub(crate) fn new(context: Context, states: &States, fuel: u64) -> Call {
         Call {
             context,
@@ -253,8 +222,6 @@ impl Call {
         }
     }
 
-    /// Completes a call that began with `fuel`, given the program's `answer`. If the call has
-    /// failed, its changes, events and payments are dropped.
     pub(super) fn finish(self, fuel: u64, answer: Outcome) -> Called {
         let outcome = answer.and_then(|answer| match answer.len() {
             0..=MAX_ANSWER_BYTES => Ok(answer),
@@ -266,7 +233,7 @@ impl Call {
             has_read_caller,
             fuel: left,
             bill,
-            mut notes,
+            mut outputs,
             states,
             requests,
             refund,
@@ -275,7 +242,6 @@ impl Call {
         let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
             Ok(answer) => {
-                // Drop the changes that leave a value as it was.
                 changes.retain(|key, value| states.get(key) != value.as_deref());
                 Called {
                     outcome: Ok(answer),
@@ -284,7 +250,7 @@ impl Call {
                     has_read_caller,
                     fuel,
                     bill,
-                    notes,
+                    outputs,
                     requests,
                     refund,
                 }
@@ -292,18 +258,15 @@ impl Call {
             Err(mut failure) => {
                 truncate(&mut failure.kind, MAX_FAILURE_BYTES / 4);
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
-                notes.events.clear();
-                notes.calls.clear();
-                notes.awaited.clear();
-                // Drop all payments and messages. `planted` is true only in tests that inject this
-                // bug.
-                notes.sent.retain(|_| planted(Bug::PayDespiteFailure));
-                Called { reads, has_read_caller, fuel, bill, notes, ..Called::failed(failure) }
+                outputs.events.clear();
+                outputs.calls.clear();
+                outputs.awaited.clear();
+                outputs.sent.retain(|_| planted(Bug::PayDespiteFailure));
+                Called { reads, has_read_caller, fuel, bill, outputs, ..Called::failed(failure) }
             }
         }
     }
 
-    /// Returns the state that the call began with.
     pub(crate) fn states(&self) -> &States {
         &self.states
     }
@@ -318,7 +281,6 @@ impl Call {
         self.fuel = fuel;
     }
 
-    /// Charges `price` plus the fuel for copying `bytes` bytes, as a new `expense` on the bill.
     pub(super) fn spend(
         &mut self,
         expense: Expense,
@@ -328,7 +290,6 @@ impl Call {
         self.charge(Some(expense), price, bytes, BYTE_FUEL)
     }
 
-    /// Charges `price` plus the fuel for storing `bytes` bytes, as a new `expense` on the bill.
     pub(super) fn store(
         &mut self,
         expense: Expense,
@@ -338,15 +299,10 @@ impl Call {
         self.charge(Some(expense), price, bytes, STORED_BYTE_FUEL)
     }
 
-    /// Charges `price` plus the fuel for copying `bytes` bytes, as part of the most recent expense
-    /// on the bill.
     pub(super) fn pay(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
         self.charge(None, price, bytes, BYTE_FUEL)
     }
 
-    /// Deducts `price` plus `byte_fuel` per byte from the call's fuel. The bill records this as the
-    /// expense `new`, or else as part of the most recent expense. If too little fuel is left, sets
-    /// the fuel to 0 and fails.
     fn charge(
         &mut self,
         new: Option<Expense>,
@@ -399,8 +355,6 @@ impl Call {
         &self.context
     }
 
-    /// Returns the full key for a program's `key`. Fails if the key is empty or too long, or if its
-    /// first byte is reserved for the ledger.
     fn full_key(&self, key: &[u8]) -> Result<Vec<u8>, Failure> {
         let is_good =
             key.len() <= MAX_KEY_BYTES && key.first().is_some_and(|first| *first >= FIRST_KEY_BYTE);
@@ -431,14 +385,11 @@ impl Call {
     /// # Errors
     /// Fails if the key is not valid for a program, or if the fuel runs out.
     pub fn next(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
-        // `before_own` sorts before all of the program's keys, and `after_all` sorts after all keys
-        // with a given prefix.
         let first = if key.is_empty() { before_own(&self.base) } else { self.full_key(key)? };
         let prefix = self.begin_search(key, prefix)?;
         let changes =
             self.changes.range::<[u8], _>((Bound::Excluded(&first[..]), Bound::Unbounded));
-        // `nearest` merges the stored entries with the uncommitted changes, and counts the removed
-        // entries that it skips. With `Less`, it finds the lowest key.
+        // `nearest` merges the stored entries with the uncommitted changes.
         let (found, skipped) = nearest(self.states.after(&first), changes, Ordering::Less, |key| {
             key.starts_with(&prefix)
         });
@@ -463,23 +414,18 @@ impl Call {
             self.begin_search(key, prefix)?.max([&self.base[..], &[FIRST_KEY_BYTE]].concat());
         let changes =
             self.changes.range::<[u8], _>((Bound::Unbounded, Bound::Excluded(&last[..]))).rev();
-        // Search as in `next`, but for the greatest key, and record the searched range as read.
         let (found, skipped) =
             nearest(self.states.before(&last), changes, Ordering::Greater, |key| *key >= *first);
         self.reads.push((found.as_ref().map_or(first, |(key, _)| key.clone()), last));
         self.end_search(found, skipped)
     }
 
-    /// Charges the base fuel for a search by `next` or `previous`. Returns the first `prefix` bytes
-    /// of `key` as a full key.
     fn begin_search(&mut self, key: &[u8], prefix: usize) -> Result<Vec<u8>, Failure> {
         let prefix = [&self.base, key.get(..prefix).ok_or_else(bad_key)?].concat();
         self.spend(Expense::Read, READ_FUEL, 0)?;
         Ok(prefix)
     }
 
-    /// Charges for the removed entries that a search has skipped, and for the bytes of the entry
-    /// that it has found. Returns the found entry without the object's address in its key.
     fn end_search(
         &mut self,
         found: Option<StateEntry>,
@@ -522,27 +468,29 @@ impl Call {
     /// Fails if the call's events become too long, or if the fuel runs out.
     pub fn emit(&mut self, name: String, event: Vec<u8>) -> Result<(), Failure> {
         self.store(Expense::Effect, WRITE_FUEL, name.len().saturating_add(event.len()))?;
-        self.add_notes(Notes {
+        self.add_outputs(Outputs {
             events: vec![(self.context.object, name, event)],
-            ..Notes::default()
+            ..Outputs::default()
         })
     }
 
-    /// Appends events, log lines, nested calls and payments to this call's notes. Only the first
-    /// nested call to each object is listed. Fails if the events become too long.
-    pub(super) fn add_notes(&mut self, notes: Notes) -> Result<(), Failure> {
-        self.notes.log.push_str(&notes.log);
-        truncate(&mut self.notes.log, MAX_LOG_BYTES);
-        self.notes.sent.extend(notes.sent);
-        self.notes.awaited.extend(notes.awaited);
-        for call in notes.calls {
-            if self.notes.calls.iter().all(|earlier| earlier.object != call.object) {
-                self.notes.calls.push(call);
+    /// Appends events, log lines, nested calls and payments to this call's outputs.
+    pub(super) fn add_outputs(&mut self, outputs: Outputs) -> Result<(), Failure> {
+        self.outputs.log.push_str(&outputs.log);
+        truncate(&mut self.outputs.log, MAX_LOG_BYTES);
+        self.outputs.sent.extend(outputs.sent);
+        self.outputs.awaited.extend(outputs.awaited);
+        for call in outputs.calls {
+            if self.outputs.calls.iter().all(|earlier| earlier.object != call.object) {
+                self.outputs.calls.push(call);
             }
         }
-        self.notes.events.extend(notes.events);
-        let bytes =
-            self.notes.events.iter().map(|(_, name, event)| name.len().saturating_add(event.len()));
+        self.outputs.events.extend(outputs.events);
+        let bytes = self
+            .outputs
+            .events
+            .iter()
+            .map(|(_, name, event)| name.len().saturating_add(event.len()));
         if bytes.sum::<usize>() > MAX_EVENT_BYTES {
             return Err(refuse(
                 "too_long",
@@ -556,13 +504,12 @@ impl Call {
     /// This function charges no fuel, so its caller must. The log's bytes cost gas, so the line
     /// must be the same on all replicas.
     pub(super) fn note(&mut self, line: &str) {
-        self.notes.log.push_str(line);
-        self.notes.log.push('\n');
-        truncate(&mut self.notes.log, MAX_LOG_BYTES);
+        self.outputs.log.push_str(line);
+        self.outputs.log.push('\n');
+        truncate(&mut self.outputs.log, MAX_LOG_BYTES);
     }
 }
 
-/// Shortens `text` to at most `max` bytes, without splitting a character.
 fn truncate(text: &mut String, max: usize) {
     text.truncate(text.floor_char_boundary(max));
 }

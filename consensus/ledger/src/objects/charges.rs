@@ -1,16 +1,12 @@
 //! Accounts for the storage that objects and keys use, and fails calls that exceed a quota.
 //!
-//! The state of all objects is one map, whose key-value pairs are called *rows*. A row's key
-//! (`full` in the code) begins with the address of its object. The all-zero address holds the
-//! ledger's own rows, such as scheduled calls.
+//! A row's [full key](super::state::full_key) is `full` in the code.
 //!
-//! Each row is charged to its *holder*, the user or object whose storage quota pays for it. A
-//! holder's *usage* is the total size of its rows, as [`charge`] defines it. Usage depends on
-//! nothing but the rows. So code that writes a row need not handle quotas, and an audit can
-//! recompute every usage.
+//! Each row counts in the [`Usage`] of its [holder](smt_types::registry), as [`charge`] defines it.
+//! Usage depends on nothing but the rows. So code that writes a row need not handle quotas, and an
+//! audit can recompute every usage.
 //!
-//! The ledger also counts the objects that refer to each program, in `Users`. A program is deleted
-//! once no object refers to it and no publisher pays for storing it.
+//! A program is deleted once no object refers to it and no publisher pays for storing it.
 
 use super::call::Called;
 use super::failure::refuse;
@@ -30,13 +26,9 @@ use std::collections::BTreeMap;
 pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Charge> {
     let (object, key) = full.split_first_chunk().map(|(object, key)| (Address(*object), key))?;
     if object == Address::default() {
-        // An object pays for its scheduled calls and pending messages. The ledger's other rows are
-        // free.
         return queue::charge(full, value);
     }
     if object == storage.registry {
-        // The registry's rows are charged to the keys and objects whose programs and records they
-        // hold.
         return records::charge(key, value, row_cost(full.len(), value.len()));
     }
     // These rows track the gas that the object's members have used.
@@ -55,7 +47,6 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
     (*own.first()? >= FIRST_KEY_BYTE).then_some((object, Usage { state, ..Usage::default() }))
 }
 
-/// Computes the usage of each affected holder before and after `changes`, without applying them.
 fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     let mut tally = Tally::default();
     for (full, value) in changes {
@@ -76,7 +67,6 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
         (Tally::default(), Vec::with_capacity(changes.len().saturating_add(1)));
     for (full, value) in changes {
         let mut old = None;
-        // `replace` shows the row's old value, if there is one, to the closure.
         states.replace(&full, value.as_ref(), &mut |value| old = charge(storage, &full, value));
         // The tally reads each holder's old usage from `states`, which this loop is changing. That
         // is safe, because `changes` never contains a usage row.
@@ -90,7 +80,6 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
     keys
 }
 
-/// Returns the changes that keep the index of `records::owned` in step with the objects' records.
 fn ownership_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
     let mut rows = Changes::new();
     for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
@@ -106,12 +95,10 @@ fn ownership_rows(storage: &Storage, states: &States, changes: &Changes) -> Chan
 
 /// Returns the further changes that follow from `changes` to the registry's records of objects.
 /// They update the programs' reference counts, and delete the programs that have neither a
-/// reference nor a publisher. No holder pays for these rows.
+/// reference nor a publisher.
 fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
     let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
     for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
-        // Subtract the old record's references and add the new record's. `bytes` is what the
-        // program takes from the object's quota.
         for (value, step) in [(states.get(full), -1), (value.as_deref(), 1)] {
             for (program, bytes) in
                 value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value))
@@ -128,7 +115,6 @@ fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Change
         let (key, row) = (users_key(&program), size::row(&users));
         // A count of zero is not stored, so `None` means that the last reference is gone.
         if row.is_none() {
-            // `abandoned` returns the keys of the program's rows, unless it still has a publisher.
             rows.extend(
                 records::abandoned(&storage.registry, states, &program)
                     .into_iter()
@@ -174,8 +160,6 @@ fn check(
             continue;
         }
         let key = quota_key(&holder);
-        // Use the quota as the call leaves it. `size::value` decodes the row, and reads a missing
-        // row as an empty quota.
         let quota =
             size::value(changes.get(&key).map_or_else(|| states.get(&key), Option::as_deref));
         let capacity = storage.capacity(&holder, quota);
@@ -186,7 +170,6 @@ fn check(
     Ok(())
 }
 
-/// Returns the call unchanged if it fits all quotas, and otherwise turns it into a failure.
 pub(super) fn admit(storage: &Storage, states: &States, called: Called) -> Called {
     match check(storage, states, &called) {
         Ok(()) => called,
@@ -194,8 +177,6 @@ pub(super) fn admit(storage: &Storage, states: &States, called: Called) -> Calle
     }
 }
 
-/// Builds the failure for a holder that would need `bytes` bytes but has only `capacity`. The text
-/// explains how to free storage or, where possible, how to buy more.
 fn state_full(storage: &Storage, holder: &Address, bytes: u64, capacity: u64) -> Failure {
     let (whose, shrink) = if holder.is_object() {
         ("the object's", "Delete entries, wait for the replies to its messages")

@@ -1,18 +1,10 @@
-//! The steps by which the registry creates an object: choosing its address, recording it, and
-//! running its `init` method. The creator is a user's key or another object. The registry's record
-//! of an object's program and owner is an `Instance`.
+//! The steps by which the registry creates an object: choosing its address in a
+//! [family](smt_types::Address::family), recording its [`Instance`], and running
+//! its `init` method.
 //!
 //! The new object's storage comes from the quota of its direct creator. This limits the damage if
 //! strangers can make an object create many other objects. They can use up that object's quota, but
 //! nothing else that belongs to its owner.
-//!
-//! This file uses these terms:
-//!
-//! - A *family* is one of 3⁹ equal ranges of addresses, named by nine trits. A shard's address has
-//!   at most nine trits, so a family is never split between shards.
-//! - A *sealed* object cannot be upgraded.
-//! - A *founded* object is sealed from the start, and has no owner. Its address is derived from its
-//!   program and arguments, so anybody can check how it was created.
 
 use super::bill::Expense;
 use super::call::Call;
@@ -26,7 +18,6 @@ use super::size::{self, Quota, Storage, quota_key, units_for};
 use smt_types::operation::{Failure, NestedCall};
 use smt_types::{Address, Canonical, Digest, Domain, ShardAddress, hash};
 
-/// The fuel for recording a new object in the registry.
 const CREATE_FUEL: u64 = 25_000;
 
 /// An empty CBOR array.
@@ -61,7 +52,9 @@ pub(super) fn no_owner() -> Address {
 }
 
 /// Returns the address that the registry of `shard` gives to an object founded with this program
-/// and these arguments. `guests` is the gas per second that the object sponsors for its guests.
+/// and these arguments. A *founded* object is [sealed](super::Instance::is_sealed) from the start
+/// and has no owner, and anybody can check from its address how it was created. `guests` is the gas
+/// per second that the object sponsors for its guests.
 #[must_use]
 pub fn founded_address(
     shard: ShardAddress,
@@ -74,15 +67,11 @@ pub fn founded_address(
 }
 
 impl Call {
-    /// Records a founded object, which is sealed, has no owner and pays for its own program. `self`
-    /// must be a call of the registry.
     pub(super) fn add_founded(&mut self, object: Address, program: Digest) -> Result<(), Failure> {
         self.spend(Expense::Host, CREATE_FUEL, 0)?;
         if self.read(&object_key(&object))?.is_some() {
             return Err(refuse("exists", "somebody has founded this object already"));
         }
-        // Get the bytes that the program takes from the object's quota. `None` means that no
-        // publisher's deposit covers them.
         let program_bytes = self.program_bytes(&program, None)?;
         let instance = Instance {
             is_sealed: true,
@@ -110,7 +99,6 @@ impl Call {
             ));
         }
         let (caller, ordinal) = (self.context.caller, self.context.ordinal);
-        // `origin` is a unique value from which the new address is derived.
         let (origin, instance) = if caller.is_object() {
             // The new object's storage units come from the caller and later return to it, so the
             // two must always share a shard.
@@ -135,7 +123,6 @@ impl Call {
             // it creates pay too.
             let program_bytes =
                 self.program_bytes(&program, (creator.program_bytes == 0).then_some(owner))?;
-            // The new object's calls are paid from the same gas balance as its creator's.
             let ancestor = Some(self.gas_holder(&caller));
             let instance = Instance {
                 creator: Some(caller),
@@ -145,7 +132,6 @@ impl Call {
                 heir,
                 ..Instance::new(program, owner)
             };
-            // Take the next number from the creator's counter of calls, which never repeats.
             ((caller, self.count(caller, Counters::next_call)).to_bytes(), instance)
         } else {
             let program_bytes = self.program_bytes(&program, Some(caller))?;
@@ -190,8 +176,6 @@ impl Call {
         if storage.prices.is_none() {
             return Ok(());
         }
-        // `tally` has each holder's storage usage before and after this call, including the calls
-        // that it has scheduled. `assign` moves the units.
         let tally = charges::with_requests(storage, &self.states, &self.changes, &self.requests);
         self.assign(&object, units_for(tally.0.get(&object).map_or(0, |(_, usage)| usage.bytes())))
     }

@@ -11,17 +11,13 @@ use super::bill::Expense;
 use super::call::Call;
 use smt_types::operation::Failure;
 
-/// The base fuel of a SHA-256 hash.
 pub(super) const SHA256_FUEL: u64 = 500;
-/// The base fuel of verifying an Ed25519 signature.
 pub(super) const ED25519_FUEL: u64 = 50_000;
-/// The base fuel of verifying a P-256 signature.
 pub(super) const P256_FUEL: u64 = 100_000;
 
 /// The fuel for hashing a byte, in addition to the fuel for copying it from the program's memory.
 pub(super) const HASHED_BYTE_FUEL: u64 = 2;
 
-/// A signature scheme.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Scheme {
     Ed25519,
@@ -29,7 +25,6 @@ pub(super) enum Scheme {
 }
 
 impl Call {
-    /// Charges the call for hashing `bytes`, and returns their SHA-256 hash.
     pub(super) fn sha256(&mut self, bytes: &[u8]) -> Result<[u8; 32], Failure> {
         self.pay_for_hashing(SHA256_FUEL, &[bytes])?;
         Ok(algorithms::sha256(bytes))
@@ -56,7 +51,6 @@ impl Call {
         }
     }
 
-    /// Charges the base fuel `price`, plus the fuel for copying and hashing all `inputs`.
     fn pay_for_hashing(&mut self, price: u64, inputs: &[&[u8]]) -> Result<(), Failure> {
         let bytes: usize = inputs.iter().map(|input| input.len()).sum();
         self.spend(

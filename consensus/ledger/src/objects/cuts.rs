@@ -1,20 +1,18 @@
 //! Keeps the state of a shard's objects at each epoch cut, with the Merkle trie that commits to it.
-//! `ShardLedger` reaches the objects through this file.
 //!
-//! The state of all objects is one copy-on-write map, `States`, which consists of *pages*. Its
-//! key-value pairs are called *rows*. The trie maps the hash of each row's key, which includes the
-//! object's address, to the hash of its value.
+//! The state of all objects is one copy-on-write map, [`States`]. The trie maps the
+//! hash of each row's key, which includes the object's address, to the hash of its value.
 //!
 //! Log entries change the live state first, so [`Objects`] keeps each entry's changes until a cut
 //! includes that entry. A cut is then executed in three steps:
 //!
 //! 1. `settle` collects the cut's changes in a `Settlement`.
-//! 2. `enter` is called repeatedly. Each call *enters* some changes, which means that it writes
-//!    them into the cut's map and into the trie.
+//! 2. `enter` is called repeatedly. Each call writes some changes into the cut's map and into the
+//!    trie.
 //! 3. `finish` makes the result the newest cut.
 //!
-//! *Arrivals* are the payments and messages that a cut delivers to objects. Unlike other changes,
-//! they appear in a cut first, and are then copied into the live state.
+//! The payments and messages that a cut delivers to objects are [arrivals](super::arrivals). Unlike
+//! other changes, they appear in a cut first, and are then copied into the live state.
 //!
 //! Recent cuts stay in memory, for proofs, replays and state sync.
 
@@ -52,7 +50,6 @@ const PATH_BYTES: u64 = PAGE_BYTES as u64 + (1 << 10);
 /// `REBASE_RATIO` · n changes since the last rebuild.
 const REBASE_RATIO: usize = 8;
 
-/// The maximum number of cuts that are kept in memory.
 const PAST_CUTS_MAX: usize = 4_096;
 
 /// The work of writing a changed row into a cut's state and trie. The unit of work is the time that
@@ -68,17 +65,13 @@ type Row = (Vec<u8>, Option<Vec<u8>>);
 /// The changes that a cut makes to the objects, and the progress of entering them into the trie.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settlement {
-    /// The last log entry that the cut includes.
     end: LogPoint,
     pub(crate) time_us: u64,
-    /// The states of the previous cut, plus the changes that have been entered so far.
     states: States,
     /// The changes that are not entered yet. Some of them can turn out to equal the previous cut's
     /// value.
     remaining: Changes,
-    /// The entered rows that differ from the previous cut, and so must be written to the store.
     changed: Vec<Row>,
-    /// The previous cut's values of those rows.
     pub(crate) old_rows: Vec<Row>,
     /// The extra memory needed to keep the previous cut as well as this cut, in bytes.
     replaced: u64,
@@ -91,7 +84,6 @@ pub(crate) struct Settlement {
 }
 
 impl Settlement {
-    /// Sets the time of the cut.
     pub(crate) fn at(self, time_us: u64) -> Settlement {
         Settlement { time_us, ..self }
     }
@@ -104,7 +96,6 @@ impl Settlement {
         }
     }
 
-    /// Returns whether all changes have been entered into the trie.
     pub(crate) fn is_entered(&self) -> bool {
         self.remaining.is_empty()
     }
@@ -114,9 +105,7 @@ impl Settlement {
 #[derive(Clone, Debug)]
 struct Cut {
     epoch: Epoch,
-    /// The time at which this cut replaced the previous one.
     time_us: u64,
-    /// The position of the last log entry that this cut includes.
     end: u64,
     states: States,
     /// The extra memory needed to keep the previous cut as well as this one, in bytes.
@@ -141,16 +130,11 @@ pub(crate) struct Objects {
     /// The trie's root at the newest cut. It is kept separately, because the trie changes while the
     /// next cut executes.
     root: Digest,
-    /// The end of the log at the newest cut.
     end: LogPoint,
     /// The recent cuts that changed any object, oldest first. The trie retains their versions.
     cuts: VecDeque<Cut>,
-    /// How long a cut is kept after the next cut has replaced it, in microseconds.
     past_us_max: u64,
-    /// The memory limit for the cuts before the newest one, in bytes.
     pub(crate) past_bytes_max: u64,
-    /// The trie version of the cut that is being served for state sync. It is retained however old
-    /// it gets.
     pinned: Option<u64>,
     rules: Rules,
     /// The budgets at the newest cut. They are cached because the sequencer asks for them with
@@ -165,8 +149,6 @@ fn leaf(value: &[u8]) -> Leaf<[u8; 32]> {
 }
 
 impl Objects {
-    /// Builds the objects and their trie from their `states` at the cut of `epoch`. `end` is the
-    /// last log entry in that cut.
     pub(crate) fn new(
         shard: ShardAddress,
         limits: Limits,
@@ -174,10 +156,8 @@ impl Objects {
         (rules, states, end): (Rules, States, LogPoint),
     ) -> Result<Objects, LedgerError> {
         let leaves = states.iter().map(|(key, value)| (row_key(&key), leaf(value)));
-        // `small(0)` gives a trie with a single partition, whose root is at depth 0.
         let mut trie = build_trie(Settings::small(0), leaves)
             .map_err(|source| LedgerError::Accounts { shard, source })?;
-        // Keep this version of the trie readable while later cuts change the trie.
         trie.retain(epoch.0);
         let root = Digest(trie.root().hash);
         let cuts = VecDeque::from([Cut {
@@ -206,35 +186,28 @@ impl Objects {
         })
     }
 
-    /// Sets the shard's fee account.
     pub(crate) fn with_fee_account(mut self, account: Option<Address>) -> Objects {
         self.live.fee_account = account;
         self
     }
 
-    /// Returns the objects' two components of the state root at the newest cut: the trie's root,
-    /// and the last log entry that the cut includes.
     pub(crate) fn parts(&self) -> (Digest, LogPoint) {
         (self.root, self.end)
     }
 
-    /// Returns the network's rules.
     pub(crate) fn rules(&self) -> Rules {
         self.rules
     }
 
-    /// Returns the shard's budgets after the newest cut.
     pub(crate) fn budgets(&self) -> Budgets {
         self.budgets
     }
 
-    /// Switches to `rules` for all log entries that have not run yet.
     pub(crate) fn change_rules(&mut self, rules: Rules) {
         self.rules = rules;
         self.live.change_rules(rules);
     }
 
-    /// Returns the live state.
     pub(crate) fn live(&self) -> &LiveObjects {
         &self.live
     }
@@ -281,7 +254,6 @@ impl Objects {
         (self.live.states, self.unshared) = (states, 0);
     }
 
-    /// Runs the next entry at once.
     #[cfg(test)]
     pub(crate) fn run(&mut self, entry: &smt_types::log::Entry) -> Vec<smt_consensus::ports::Ran> {
         let (ran, changes) = self.lend().run(&[Arc::new(entry.clone())]);
@@ -295,7 +267,6 @@ impl Objects {
         self.ahead.iter().take_while(move |run| run.position <= end.position)
     }
 
-    /// Returns the payments and messages that objects send with a cut whose log ends at `end`.
     pub(crate) fn sent(&self, end: LogPoint) -> Vec<Credit> {
         self.runs(end).flat_map(|run| run.sent.clone()).collect()
     }
@@ -316,10 +287,7 @@ impl Objects {
         Room::new(self.newest(), self.live.limits.arrivals_max)
     }
 
-    /// Collects the changes of a cut whose log ends at `end`. `arrivals` has the rows of the
-    /// payments and messages that the cut delivers to objects.
     pub(crate) fn settle(&self, end: LogPoint, arrivals: Changes) -> Settlement {
-        // `planted` is true only in tests that inject this bug on purpose.
         let last = if planted(Bug::LiveObjectState) {
             LogPoint { position: u64::MAX, ..end }
         } else {
@@ -339,18 +307,14 @@ impl Objects {
         }
     }
 
-    /// Returns the changes by which a cut with the time `cut_us` records its request ids.
     pub(crate) fn record_ids(&self, cut_us: u64, used: impl Iterator<Item = UsedId>) -> Changes {
         requests::record(self.newest(), cut_us, used)
     }
 
-    /// Returns the latest time among the request ids in all cuts, and apart from that the ids that
-    /// are dated after the newest cut.
     pub(crate) fn request_ids(&self) -> (u64, impl Iterator<Item = UsedId>) {
         (requests::time_us(self.newest(), &requests::newest_key()), requests::ahead(self.newest()))
     }
 
-    /// Returns the time at which the previous network stopped, or 0 if there was none.
     pub(crate) fn restarted_us(&self) -> u64 {
         requests::time_us(self.newest(), &requests::restarted_key())
     }
@@ -363,7 +327,6 @@ impl Objects {
         live.saturating_sub(cut)
     }
 
-    /// Returns the states at the newest cut.
     fn newest(&self) -> &States {
         self.cuts.back().map_or(&self.live.states, |cut| &cut.states)
     }
@@ -409,7 +372,6 @@ impl Objects {
         if changed.is_empty() {
             return Vec::new();
         }
-        // Keep this version of the trie readable, for proofs about this cut.
         self.trie.retain(epoch.0);
         self.budgets = budgets::get(&states, &self.live.limits);
         self.cuts.push_back(Cut { epoch, time_us, end: end.position, states, replaced });
@@ -419,17 +381,14 @@ impl Objects {
         changed
     }
 
-    /// Estimates the memory that the cuts before the newest one take, in bytes.
     pub(crate) fn past_bytes(&self) -> u64 {
         self.cuts.iter().skip(1).map(|cut| cut.replaced).sum()
     }
 
-    /// Returns the epoch of the oldest cut in memory.
     pub(crate) fn oldest(&self) -> Option<Epoch> {
         self.cuts.front().map(|cut| cut.epoch)
     }
 
-    /// Drops the oldest cuts until the limits on memory, number and age hold.
     fn drop_old_cuts(&mut self) {
         let mut replaced = self.past_bytes();
         let since_us =
@@ -446,15 +405,12 @@ impl Objects {
         self.trie.prune(oldest.into_iter().chain(self.pinned).min().unwrap_or_default());
     }
 
-    /// Forgets all cuts but the newest.
     #[cfg(all(test, target_os = "linux"))]
     pub(super) fn forget_past(&mut self) {
         self.cuts.drain(..self.cuts.len().saturating_sub(1));
         self.drop_old_cuts();
     }
 
-    /// Returns the trie and the states at the cut of `epoch`, or `None` if that cut is no longer in
-    /// memory.
     fn at(&self, epoch: Epoch) -> Option<(View<'_>, &States)> {
         let later = self.cuts.partition_point(|cut| cut.epoch <= epoch);
         let cut = self.cuts.get(later.checked_sub(1)?)?;
@@ -468,8 +424,6 @@ impl Objects {
         Some(self.live.at(cut.states.clone(), cut.end))
     }
 
-    /// Returns a value, or its absence, at the cut of `epoch`, with a proof against that cut's
-    /// root.
     pub(crate) fn prove(
         &self,
         epoch: Epoch,
@@ -489,13 +443,11 @@ impl Objects {
         Pinned::new(cut.epoch.0, cut.states.clone())
     }
 
-    /// Releases the cut that `pin` has kept for state sync.
     pub(crate) fn unpin(&mut self) {
         self.pinned = None;
         self.drop_old_cuts();
     }
 
-    /// Returns the trie at the pinned cut.
     pub(crate) fn view(&self, pinned: &Pinned) -> Option<View<'_>> {
         self.trie.view(pinned.version)
     }

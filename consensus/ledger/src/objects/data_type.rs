@@ -1,8 +1,8 @@
-//! The data types of a program's arguments, answers and stored values.
+//! The data types of a program's arguments, answers and stored values, as its
+//! [`Description`](super::Description) declares them.
 //!
-//! Each program carries a *description*, a JSON text that declares its state and methods. This file
-//! parses the types in that text. A primitive type is a string such as `"u64"`, and any other type
-//! is a JSON object such as `{"list": "u64"}` or `{"array": "u64", "len": 4}`.
+//! A primitive type is a string such as `"u64"`, and any other type is a JSON object such as
+//! `{"list": "u64"}` or `{"array": "u64", "len": 4}`.
 //!
 //! The ledger compares types to check upgrades, and clients use them to encode values.
 //! `docs/reference/data-types.md` specifies the JSON and binary forms of values.
@@ -139,7 +139,6 @@ impl<'de> Deserialize<'de> for Case {
     }
 }
 
-/// Parses a variant from a string with its name, or from a JSON object with its name and fields.
 struct CaseVisitor;
 
 impl<'de> Visitor<'de> for CaseVisitor {
@@ -168,7 +167,6 @@ impl<'de> Deserialize<'de> for Type {
     }
 }
 
-/// Parses a type from the name of a primitive type, or from a JSON object.
 struct TypeVisitor;
 
 impl<'de> Visitor<'de> for TypeVisitor {
@@ -182,29 +180,29 @@ impl<'de> Visitor<'de> for TypeVisitor {
         Plain::deserialize(name.into_deserializer()).map(Type::Plain)
     }
 
-    /// Parses a compound type from a JSON object with one or two members, which can come in either
-    /// order.
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Type, A::Error> {
-        let mut members = [Member::next(&mut map)?, None];
-        if let [Some(_), second] = &mut members {
-            *second = Member::next(&mut map)?;
+        let mut properties = [Property::next(&mut map)?, None];
+        if let [Some(_), second] = &mut properties {
+            *second = Property::next(&mut map)?;
         }
-        let is_too_long = matches!(members, [_, Some(_)]) && Member::next(&mut map)?.is_some();
-        // Put the member that names the kind of type first, such as `array` before `len`.
-        if let [Some(Member::Len(_) | Member::Key(_) | Member::Fields(_) | Member::Cases(_)), _] =
-            members
+        let is_too_long = matches!(properties, [_, Some(_)]) && Property::next(&mut map)?.is_some();
+        // Put the property that names the kind of type first, such as `array` before `len`.
+        if let [
+            Some(Property::Len(_) | Property::Key(_) | Property::Fields(_) | Property::Cases(_)),
+            _,
+        ] = properties
         {
-            members.reverse();
+            properties.reverse();
         }
-        Ok(match members {
+        Ok(match properties {
             _ if is_too_long => return Err(Error::custom(KINDS_OF_TYPES)),
-            [Some(Member::Whole(of)), None] => of,
-            [Some(Member::Array(array)), Some(Member::Len(len))] => Type::Array { array, len },
-            [Some(Member::Map(map)), Some(Member::Key(key))] => Type::Map { key, map },
-            [Some(Member::Record(record)), Some(Member::Fields(fields))] => {
+            [Some(Property::Whole(of)), None] => of,
+            [Some(Property::Array(array)), Some(Property::Len(len))] => Type::Array { array, len },
+            [Some(Property::Map(map)), Some(Property::Key(key))] => Type::Map { key, map },
+            [Some(Property::Record(record)), Some(Property::Fields(fields))] => {
                 Type::Record { record, fields: fields.into() }
             }
-            [Some(Member::Choice(choice)), Some(Member::Cases(cases))] => {
+            [Some(Property::Choice(choice)), Some(Property::Cases(cases))] => {
                 Type::Choice { choice, cases: cases.into() }
             }
             _ => return Err(Error::custom(KINDS_OF_TYPES)),
@@ -212,14 +210,12 @@ impl<'de> Visitor<'de> for TypeVisitor {
     }
 }
 
-/// The error text for a JSON object whose members do not form a type.
 const KINDS_OF_TYPES: &str = "a type is one of option, list, set, tuple, bytes, array with len, \
                               map with key, record with fields, and choice with cases";
 
-/// One member of the JSON object that describes a type. Lists are boxed slices, so that they keep
-/// no spare capacity.
-enum Member {
-    /// A member that describes a type on its own, such as `list`. All other variants come in pairs.
+enum Property {
+    /// A property that describes a type on its own, such as `list`. All other variants come in
+    /// pairs.
     Whole(Type),
     Array(Box<Type>),
     Len(usize),
@@ -231,47 +227,44 @@ enum Member {
     Cases(Box<[Case]>),
 }
 
-impl Member {
-    /// Parses the next member of the JSON object. Returns `None` at the object's end.
-    fn next<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<Member>, A::Error> {
+impl Property {
+    fn next<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<Property>, A::Error> {
         let Some(key) = map.next_key()? else { return Ok(None) };
         Ok(Some(match key {
-            "option" => Member::Whole(Type::Option { option: map.next_value()? }),
-            "list" => Member::Whole(Type::List { list: map.next_value()? }),
-            "set" => Member::Whole(Type::Set { set: map.next_value()? }),
+            "option" => Property::Whole(Type::Option { option: map.next_value()? }),
+            "list" => Property::Whole(Type::List { list: map.next_value()? }),
+            "set" => Property::Whole(Type::Set { set: map.next_value()? }),
             "tuple" => {
-                Member::Whole(Type::Tuple { tuple: map.next_value::<Box<[Type]>>()?.into() })
+                Property::Whole(Type::Tuple { tuple: map.next_value::<Box<[Type]>>()?.into() })
             }
-            "bytes" => Member::Whole(Type::Bytes { bytes: map.next_value()? }),
-            "array" => Member::Array(map.next_value()?),
-            "len" => Member::Len(map.next_value()?),
-            "map" => Member::Map(map.next_value()?),
-            "key" => Member::Key(map.next_value()?),
-            "record" => Member::Record(map.next_value()?),
-            "fields" => Member::Fields(map.next_value()?),
-            "choice" => Member::Choice(map.next_value()?),
-            "cases" => Member::Cases(map.next_value()?),
+            "bytes" => Property::Whole(Type::Bytes { bytes: map.next_value()? }),
+            "array" => Property::Array(map.next_value()?),
+            "len" => Property::Len(map.next_value()?),
+            "map" => Property::Map(map.next_value()?),
+            "key" => Property::Key(map.next_value()?),
+            "record" => Property::Record(map.next_value()?),
+            "fields" => Property::Fields(map.next_value()?),
+            "choice" => Property::Choice(map.next_value()?),
+            "cases" => Property::Cases(map.next_value()?),
             _ => return Err(Error::custom(format!("a type has no `{key}`"))),
         }))
     }
 }
 
 impl Type {
-    /// Returns the nesting depth of this type, which is 1 if it contains no other type.
     pub(super) fn depth(&self) -> usize {
         self.max_over_parts(Type::depth).saturating_add(1)
     }
 
-    /// Returns the number of items in the largest fixed-length array within this type, and at least
-    /// 1. The lengths of nested arrays are multiplied, so an array of 3 arrays of 4 items counts as
-    /// 12. Descriptions are refused if this number is too high.
+    /// Returns the number of items in the largest fixed-length array within this type, at least
+    /// one.
+    /// 1. Nested lengths are multiplied, so 3 arrays of 4 items count as 12.
     pub(super) fn array_items(&self) -> usize {
         let own =
             if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };
         self.max_over_parts(Type::array_items).max(1).saturating_mul(own.max(1))
     }
 
-    /// Returns the largest `measure` of the types directly inside this one, or 0 if there are none.
     fn max_over_parts(&self, measure: fn(&Type) -> usize) -> usize {
         self.parts().into_iter().map(measure).max().unwrap_or(0)
     }
@@ -326,7 +319,6 @@ impl fmt::Display for Plain {
     }
 }
 
-/// Formats the type for people, such as `list of Message`.
 impl fmt::Display for Type {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -1,6 +1,5 @@
 //! The error for a WebAssembly module that fails validation, and so cannot be published as a
-//! program. The registry reports it to the publisher, and developer tools report it before
-//! publishing.
+//! program.
 //!
 //! No text of a library may reach a call, not even its debug log, whose length is charged. Such a
 //! text can differ between replicas: one of the engine's has a counter of the process. So a
@@ -25,7 +24,6 @@ impl Defect {
         Defect { text: text.into(), detail: None }
     }
 
-    /// Creates a defect that a library has reported as `error`.
     pub(super) fn found(text: impl Into<String>, error: impl Display) -> Defect {
         Defect { text: text.into(), detail: Some(error.to_string()) }
     }

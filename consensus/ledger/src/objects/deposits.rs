@@ -1,11 +1,9 @@
-//! How the registry sells storage units, moves them between holders, and buys them back.
+//! How the registry sells storage units, moves them between [holders](smt_types::registry), and
+//! buys them back.
 //!
-//! A *holder* is a user's key or an object. Its *quota* is its units together with the *deposit*,
-//! the money that was paid for them. The deposits are part of the registry's balance.
+//! The deposits of all [`Quota`]s are part of the registry's balance.
 //!
-//! Each quota is stored as a *row*, a key-value pair in the state of the shard's objects. Another
-//! row, at `units_key`, counts the units that the shard has sold, on which the price depends.
-//! `size::row` encodes such a row, and deletes it if its value is zero.
+//! The row at `units_key` counts the units that the shard has sold, on which the price depends.
 //!
 //! When units are moved or released, a proportional share of the deposit goes with them. A holder
 //! thus gets back what was paid, not the current price, and cannot profit from a change of the
@@ -20,11 +18,9 @@ use super::state::{Bytes, Changes, States};
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Prices};
 
-/// The memo of the payment that returns the leftover money after a purchase of units.
 const CHANGE: &str = "storage: change";
 
 impl Quota {
-    /// Adds the units and the deposits of two quotas. Returns `None` on overflow.
     fn plus(self, more: Quota) -> Option<Quota> {
         Some(Quota {
             units: self.units.checked_add(more.units)?,
@@ -32,8 +28,6 @@ impl Quota {
         })
     }
 
-    /// Splits off `units` units with their share of the deposit. Returns that part and the
-    /// remainder, or `None` if the quota is empty or has too few units.
     fn split(self, units: u32) -> Option<(Quota, Quota)> {
         let share =
             u128::from(self.deposit.0).checked_mul(units.into())?.checked_div(self.units.into())?;
@@ -53,8 +47,7 @@ fn overflow() -> Failure {
 }
 
 impl Call {
-    /// Reads one of the ledger's accounting rows, such as a quota, and charges fuel for it. A
-    /// missing row reads as the default value.
+    /// Reads one of the ledger's accounting rows, such as a quota, and charges fuel for it.
     pub(super) fn read_accounting_row<T: Canonical + Default>(
         &mut self,
         key: &Bytes,
@@ -63,7 +56,6 @@ impl Call {
         Ok(size::value(self.get(key)))
     }
 
-    /// Writes or deletes one of the ledger's internal rows, and charges fuel for it.
     pub(super) fn set_row(&mut self, key: Bytes, row: Option<Bytes>) -> Result<(), Failure> {
         if self.is_query {
             return Err(read_only());
@@ -87,7 +79,6 @@ impl Call {
             self.read_accounting_row(&units_key())?,
         );
         let wanted = target.map_or(u32::MAX, |target| target.saturating_sub(quota.units));
-        // Compute how many of the `wanted` units `amount` pays for, and what they cost.
         let (units, cost) = purchase(prices, in_use, wanted, amount).ok_or_else(overflow)?;
         if units == 0 {
             return Err(match () {
@@ -111,7 +102,6 @@ impl Call {
         self.set_row(units_key(), size::row(&in_use.checked_add(units).ok_or_else(overflow)?))
     }
 
-    /// Moves unused units from the caller's quota to an object's.
     pub(super) fn assign(&mut self, object: &Address, units: u32) -> Result<(), Failure> {
         let caller = self.context.caller;
         let moved = self.take(&caller, units)?;
@@ -150,8 +140,6 @@ impl Call {
         self.transfer(self.context.caller, paid, memo.into()).map(|()| paid)
     }
 
-    /// Removes unused units from a holder's quota, and returns them with their share of the
-    /// deposit.
     fn take(&mut self, holder: &Address, units: u32) -> Result<Quota, Failure> {
         let quota: Quota = self.read_accounting_row(&quota_key(holder))?;
         let free = quota.units.saturating_sub(units_for(usage(self.states(), holder).bytes()));
@@ -166,7 +154,6 @@ impl Call {
         self.set_row(quota_key(holder), size::row(&rest)).map(|()| taken)
     }
 
-    /// Adds units and their deposit to a holder's quota.
     fn give(&mut self, holder: &Address, more: Quota) -> Result<(), Failure> {
         let quota = self
             .read_accounting_row::<Quota>(&quota_key(holder))?
@@ -176,7 +163,6 @@ impl Call {
     }
 }
 
-/// Returns the changes that move the whole quota of a removed object to `heir`.
 pub(super) fn hand_back(states: &States, object: &Address, heir: &Address) -> Changes {
     let both = size::quota(states, heir).plus(size::quota(states, object));
     let both = both.expect("units have a cap, and the registry's balance holds both deposits");

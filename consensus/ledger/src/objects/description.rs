@@ -1,5 +1,4 @@
-//! Parses and validates a program's *description*: the JSON text in its WebAssembly module that
-//! declares its state, methods and events.
+//! Parses and validates a program's [`Description`].
 //!
 //! The SDK generates the description. The ledger uses it to decide who may call a method and
 //! whether an upgrade is compatible, and tools generate typed clients from it. Modules are
@@ -12,19 +11,15 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The version of the interface between node and module. Only one version exists.
 const ABI: u32 = 1;
 
-/// The maximum length of a description, in bytes.
 const MAX_BYTES: usize = 32 << 10;
 
-// The maximum numbers of state fields, indexes, methods and events in a program.
 const FIELDS_MAX: usize = 64;
 const INDEXES_MAX: usize = 64;
 const METHODS_MAX: usize = 256;
 const EVENTS_MAX: usize = 64;
 
-/// The deepest allowed nesting of types.
 const NESTING_MAX: usize = 16;
 
 /// The maximum number of items in a fixed-length array. For nested arrays, the limit applies to the
@@ -32,7 +27,6 @@ const NESTING_MAX: usize = 16;
 /// stack.
 const ARRAY_ITEMS_MAX: usize = 64 << 10;
 
-/// The maximum length of the name of a state field, an index or an event, in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
 /// The maximum size of a list of the key prefixes of all fields and indexes, in bytes. During an
@@ -47,7 +41,8 @@ pub const UPGRADE: u32 = 0;
 /// reserved for the SDK.
 pub const INIT: u32 = 0xFFFF_FF00;
 
-/// An object's name, state, methods and events.
+/// A program's *description*: the JSON text in its WebAssembly module that declares its name,
+/// state, methods and events.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Description {
@@ -66,7 +61,6 @@ pub struct Description {
     pub events: Vec<Event>,
 }
 
-/// The only field that descriptions have in every version of the interface between node and module.
 #[derive(Deserialize)]
 struct Interface {
     abi: u32,
@@ -191,9 +185,8 @@ impl Description {
         Description::parse(text).map_err(Defect::for_developer_tools)
     }
 
-    /// Parses a description, and checks its interface version, its size limits, its methods' ids
-    /// and its names. Unlike `read`, it returns a `Defect`, which keeps our error text apart from
-    /// the JSON parser's.
+    /// Like `read`, but returns a `Defect`, which keeps our error text apart from the JSON
+    /// parser's.
     pub(super) fn parse(text: &str) -> Result<Description, Defect> {
         at_most(
             text.len(),
@@ -277,13 +270,10 @@ impl Description {
         self.state.iter().map(of_field).sum()
     }
 
-    /// Iterates over the indexes of all tables.
     fn indexes(&self) -> impl Iterator<Item = &Index> {
         self.state.iter().flat_map(|field| &field.indexes)
     }
 
-    /// Checks that the events' names are distinct, and consist of 1 to 64 ASCII letters, digits and
-    /// `_`.
     fn check_event_names(&self) -> Result<(), Defect> {
         let mut names = BTreeSet::new();
         for Event { name, .. } in &self.events {
@@ -301,7 +291,6 @@ impl Description {
         Ok(())
     }
 
-    /// Returns the types of all fields, arguments, answers and events.
     fn types(&self) -> impl Iterator<Item = &Type> {
         let stored = self.state.iter().flat_map(|field| field.key.iter().chain([&field.of]));
         let stored = stored.chain(self.indexes().map(|index| &index.key));
@@ -345,7 +334,6 @@ impl Method {
     }
 }
 
-/// Describes a field's kind and type for error messages, such as `a list of Message`.
 impl fmt::Display for Field {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.key, self.kind) {

@@ -24,9 +24,7 @@ use ciborium::Value;
 use smt_types::operation::{MAX_ARGUMENT_BYTES, Outcome};
 use smt_types::{Address, Amount, Canonical as _, Digest};
 
-/// The object in a request: its address, owner, balance and key-value pairs.
 type Object = ([u8; 32], [u8; 32], u64, Vec<(Vec<u8>, Vec<u8>)>);
-/// The object and the call, with the fields that the module header lists.
 type Request = (Object, ([u8; 32], u64, u64, u32, Vec<u8>));
 
 /// Runs the call that `request` describes, and returns the encoded reply.
@@ -44,8 +42,6 @@ pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
             "arguments have at most {MAX_ARGUMENT_BYTES} bytes"
         )));
     }
-    // Set up a temporary shard (`Trial`) with the program, the object's state, the registry's
-    // record of the object (`Instance`), and the object's balance.
     let ([object, owner, caller], mut trial) =
         ([object, owner, caller].map(Address), Trial::default());
     let program = trial.publish(module)?;
@@ -55,19 +51,15 @@ pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
     let mut changes: Changes = entries.collect();
     changes.insert(instance_key(&live.registry, &object).into(), Some(instance.to_bytes().into()));
     live.apply(changes);
-    // The balance is one of the counters of the object's queue, which `count` edits. `Done` would
-    // collect the changed keys, which are not needed here.
     live.queues(&mut Done::default()).count(&object, |counters| counters.balance = Amount(balance));
 
     let is_query =
         describe(module)?.method(method).is_some_and(|method| method.kind == MethodKind::Getter);
-    // A getter has no random seed. For other methods, the program's hash serves as a fixed seed.
     let (time_us, seed) =
         (time_ms.saturating_mul(1_000), if is_query { Digest::ZERO } else { program });
     let context = Context { object, caller, ordinal, time_us, seed, ..Context::default() };
     let call = Call { is_query, ..Call::new(context, &live.states, MAX_FUEL) };
     let Called { outcome, fuel, .. } = live.call(call, method, &arguments);
-    // `word` is the failure's machine-readable kind, and `answer` encodes the reply as CBOR.
     let failure =
         outcome.as_ref().err().map(|failure| (failure.word().to_owned(), failure.text.clone()));
     answer(&(fuel, Value::Bytes(outcome.unwrap_or_default()), failure))

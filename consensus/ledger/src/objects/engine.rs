@@ -1,10 +1,9 @@
-//! Compiles WebAssembly modules and runs them as the programs of shared objects. The *engine* is
-//! the interpreter `wasmi`. `host.rs` has the functions that modules import.
+//! Compiles WebAssembly modules and runs them as the programs of shared objects. The engine is the
+//! interpreter `wasmi`.
 //!
 //! A module exports `memory` and `call(method, length) -> i32`, where `length` is the size of the
-//! arguments. `call` returns 0 if it has produced an answer, and 1 for a *refusal*, which is an
-//! error that the program itself reports. A module also carries a *description*, a JSON text that
-//! declares its state and methods.
+//! arguments. `call` returns 0 if it has produced an answer, and 1 for a refusal, which is an error
+//! that the program itself reports. A module also carries a [`Description`].
 //!
 //! Every call gets a new or reset instance of the module (a `Sandbox`), so no data is left over
 //! from an earlier call.
@@ -41,8 +40,6 @@ use wasmi::{
     CompilationMode, Config, CustomFuelCosts, Engine, Error, Linker, OperatorCost, Store, TrapCode,
 };
 
-/// The limits of the call stack: its depth in functions, and the bytes of their locals and
-/// operands.
 const DEPTH_MAX: usize = 512;
 const STACK_BYTES_MAX: usize = 256 << 10;
 
@@ -66,16 +63,11 @@ const INVALID: &[u8] =
 /// The text by which the engine's errors and panics report a failed allocation.
 const NO_MEMORY: &str = "out of system memory";
 
-/// A compiled module.
 pub(crate) struct Module {
     module: wasmi::Module,
     linker: Linker<Run>,
-    /// The JSON text of `description`.
     text: String,
-    /// Whether an instance can be reset and reused, instead of starting a new instance for each
-    /// call.
     is_resettable: bool,
-    /// Fuel of starting an instance.
     pub(super) start_fuel: u64,
     pub(crate) description: Description,
 }
@@ -198,7 +190,6 @@ impl Module {
         started?.map(|_| ()).map_err(|error| Defect::found(text, error))
     }
 
-    /// Starts an instance. Sets `is_exhausted` if the machine has no memory for it.
     fn start(&self, is_exhausted: &mut bool) -> Result<Sandbox, Error> {
         let mut store = Store::new(self.linker.engine(), Run::default());
         store.limiter(|run| &mut run.limiter);
@@ -234,7 +225,6 @@ pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
     Ok(checked(bytes).map_err(|defect| Defect::new(defect.for_developer_tools()))?.description)
 }
 
-/// Compiles a module and checks that it can be instantiated, as the registry does on publication.
 pub(super) fn checked(bytes: &[u8]) -> Result<Module, Defect> {
     let module = Module::new(bytes)?;
     module.try_start().map(|()| module)
@@ -251,14 +241,9 @@ pub fn call_once(module: &[u8], method: u32, arguments: &[u8]) -> Outcome {
 }
 
 impl Program for Module {
-    /// Runs a method in a clean instance of the module, and charges its fuel to `call`. Returns the
-    /// program's answer, or a failure if the program refuses, traps or runs out of fuel.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
-        // `pay` charges a fixed amount of fuel, plus the fuel for copying a number of bytes.
         call.pay(self.start_fuel, 0)?;
         let mut is_exhausted = false;
-        // Reuse an instance that this thread has kept from an earlier call, or else start a new
-        // instance.
         let sandbox =
             Sandbox::spare(self.linker.engine()).map_or_else(|| self.start(&mut is_exhausted), Ok);
         panic_if_out_of_memory(is_exhausted);
@@ -272,10 +257,8 @@ impl Program for Module {
         let Run { call: back, answer, limiter, .. } = take(sandbox.store.data_mut());
         panic_if_out_of_memory(limiter.is_exhausted);
         *call = back;
-        // A call with a large memory takes more from the shard's budget, so record the size.
         call.bill.note_memory(sandbox.memory_bytes());
         if result.is_ok() {
-            // The method has returned normally, so keep the instance for reuse if it can be reset.
             sandbox.keep();
         }
         call.set_fuel(left);
@@ -296,22 +279,18 @@ impl Program for Module {
         }
     }
 
-    /// Returns the JSON text of the program's description.
     fn description(&self) -> &str {
         &self.text
     }
 
-    /// Returns whether clients and other objects are allowed to call this method.
     fn offers(&self, method: u32) -> bool {
         self.description.method(method).is_some_and(Method::is_callable)
     }
 
-    /// Returns whether a message that calls this method is allowed to carry money.
     fn is_payable(&self, method: u32) -> bool {
         self.description.method(method).is_some_and(|method| method.payable)
     }
 
-    /// Returns the id of the method that handles plain payments to the object, if there is one.
     fn receiver(&self) -> Option<u32> {
         self.description
             .methods
@@ -333,7 +312,6 @@ fn refusal(method: u32, answer: &[u8]) -> Failure {
     }
 }
 
-/// Converts the error with which the engine ended a call into a failure with our own text.
 fn engine_failure(error: Error) -> Failure {
     let code = error.as_trap_code();
     panic_if_out_of_memory(code == Some(TrapCode::OutOfSystemMemory));

@@ -1,13 +1,11 @@
-//! Runs a final log entry on the objects' live state, as every replica does. Also replays past
-//! operations for clients that want to inspect them.
+//! Runs a final log entry on the objects' live state, as every replica does.
 //!
-//! An entry's *items* are clients' operations and the ledger's own tasks. They run in order, as far
-//! as the shard's budget allows. The budget consists of two token *buckets*, for fuel and for
-//! bytes. The results of the items accumulate in a `Done`.
+//! An entry's [items](smt_types::log::Item) run in order, as far as the shard's budget allows. The
+//! budget consists of two token buckets, for fuel and for bytes. The results of the items
+//! accumulate in a [`Done`].
 //!
-//! On a network with prices, each item also costs gas. Its *payer* is the caller or a sponsoring
-//! object. While an item runs, a `Tab` holds the payer's gas balance (its *purse*) and its
-//! *allowance*, which is the maximum gas that the item may cost.
+//! On a network with prices, each item also costs [gas](smt_types::gas), up to the allowance of its
+//! [`Tab`].
 
 use super::call::{Call, Called, Context, Shard};
 use super::failure::refuse;
@@ -41,7 +39,6 @@ pub struct Replay {
     pub touched: Vec<Touched>,
 }
 
-/// The maximum number of keys that a replay reports.
 const TOUCHED_MAX: usize = 1_000;
 
 impl LiveObjects {
@@ -59,22 +56,18 @@ impl LiveObjects {
     pub(crate) fn run(&mut self, entry: &Entry) -> Done {
         let (mut done, _) = self.run_items(entry, usize::MAX);
         let mut budget = done.budget;
-        // Each entry costs a fixed number of bytes on top of its items.
         budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.budgets());
-        // Convert the spent gas into fees, and store the new levels of the buckets.
         self.collect(&mut done);
         self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
-        // The calls of a log entry often change the same keys, so remove the duplicates.
         done.changed.sort_unstable();
         done.changed.dedup();
-        // Record the changed keys and the called objects in the journal, from which subscriptions
-        // learn what to refresh.
-        let nested = done.ran.iter().flat_map(|ran| &ran.notes.calls).map(|call| call.object);
+        // Subscriptions learn from the change log what to refresh.
+        let nested = done.ran.iter().flat_map(|ran| &ran.outputs.calls).map(|call| call.object);
         let objects: BTreeSet<_> =
             entry.items.iter().filter_map(Item::object).chain(nested).collect();
         let keys = done.changed.iter().map(|key| key.to_vec());
-        self.journal
+        self.change_log
             .push(self.ran, keys.chain(objects.iter().map(|object| object.0.to_vec())).collect());
         done
     }
@@ -89,7 +82,6 @@ impl LiveObjects {
     ) -> (Done, impl Fn(u16) -> Context + use<>) {
         let (mut done, header) = (Done::default(), &entry.signed.header);
         let (position, seed) = (header.position, header.seed());
-        // Advance the log's time, refill the buckets up to that time, and delete expired lanes.
         let time_us = self.queues(&mut done).begin(header.dense.time_us);
         done.budget = self.budget().at(time_us);
         done.changed.extend(self.apply(lanes::delete_expired(&self.states, time_us)));
@@ -100,20 +92,15 @@ impl LiveObjects {
         let budgets = self.budgets();
         for (item, index) in entry.items.iter().zip(0u16..).take(count) {
             let context = context(index);
-            if let Some((id, Called { outcome, notes, .. })) =
+            if let Some((id, Called { outcome, outputs, .. })) =
                 self.run_item(item, context, &budgets, &mut done)
             {
-                done.ran.push(Ran { ordinal: context.ordinal, id, outcome, notes });
+                done.ran.push(Ran { ordinal: context.ordinal, id, outcome, outputs });
             }
         }
         (done, context)
     }
 
-    /// Runs an item, unless a bucket is empty or the entry has used up its fuel. Charges the item's
-    /// cost to the buckets and to its payer. Returns the id and the result of the item's call, if
-    /// it made a call.
-    ///
-    /// The object, owner and caller in `context` are not set yet.
     fn run_item(
         &mut self,
         item: &Item,
@@ -123,7 +110,6 @@ impl LiveObjects {
     ) -> Option<(OperationId, Called)> {
         let (fuel_before, gas_before, changes_before, rows_before) =
             (done.fuel, done.gas, done.changed.len(), self.states.len());
-        // Find the share of the budget that the item counts against.
         let share = Share::of(item, self.limits.prices.is_some(), |lane| self.share(lane));
         // `level_ns` is 0 if either bucket is empty.
         let may_run = done.budget.level_ns() > 0 && done.fuel < ENTRY_FUEL;
@@ -145,12 +131,11 @@ impl LiveObjects {
             cost.bytes = bytes.max(usage::minimum(item, context.time_us));
         }
         if let Some(tab) = done.tab.take().filter(|_| has_run) {
-            // Postage is the gas that a call pays in advance for its messages and their replies.
             let gas =
                 cost.gas().saturating_add(called.as_ref().map_or(0, |(_, called)| postage(called)));
             self.charge(&tab, gas, done);
             if let Some((_, called)) = &mut called {
-                called.notes.gas = gas;
+                called.outputs.gas = gas;
             }
             // If the item came from an object's queue of waiting calls, recompute when that queue's
             // next call can run. The charge may have exhausted the gas that the object sponsors per
@@ -164,11 +149,8 @@ impl LiveObjects {
         called
     }
 
-    /// Executes an item and commits its changes. An item is an operation, a step of an upgrade, a
-    /// queued call that is due, or the delivery of the payments and messages from a cut.
-    ///
-    /// Returns the id and the result of the call, or `None` if the item was skipped or has no
-    /// outcome to record.
+    /// Executes an item and commits its changes. Returns the id and the result of the call, or
+    /// `None` if the item was skipped or has no outcome to record.
     fn execute_item(
         &mut self,
         item: &Item,
@@ -186,16 +168,13 @@ impl LiveObjects {
             Item::Due { object, call } => {
                 self.run_due(call, Context { object, ..context }, done)?
             }
-            // Move arrived messages into their objects' queues. There is a result only if some of
-            // them are refused.
+            // There is a result only if some of the messages are refused.
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
         self.commit(&mut called, done);
         Some((id?, called))
     }
 
-    /// Applies the changes of a call to the live state, and carries out its requests, such as
-    /// scheduling.
     pub(super) fn commit(&mut self, called: &mut Called, done: &mut Done) {
         done.fuel = done.fuel.saturating_add(called.budget_fuel());
         done.changed.extend(self.apply(take(&mut called.changes)));
@@ -223,8 +202,6 @@ impl LiveObjects {
         done: &mut Done,
     ) -> Option<Called> {
         let (object, caller) = (operation.object, operation.caller.address());
-        // `lane` has the changes that mark the seq as used. There are none if the operation has
-        // expired or is not the next. An object is *open* if it exists and no upgrade blocks it.
         let lane = lanes::advance(&self.states, operation, context.time_us)
             .filter(|_| self.is_open(&object))?;
         // A network without prices has no purses. The 0 says that no gas was paid in advance.
@@ -240,7 +217,6 @@ impl LiveObjects {
         let mut called = if self.has_wrong_payer(operation) {
             Called::failed(refuse(Shortage::CallerPays.word(), Shortage::CallerPays.to_string()))
         } else {
-            // `require_gas` turns the call into a failure if it costs more than the allowance.
             self.require_gas(self.run_method(call, operation.method, &operation.arguments), done)
         };
         called.changes.extend(lane);
@@ -291,8 +267,6 @@ impl LiveObjects {
             };
             let keys: BTreeSet<Bytes> = reads.iter().flat_map(read).chain(done.changed).collect();
             let value = |states: &States, key: &Bytes| states.get(key).map(|value| value.to_vec());
-            // Report only the program's own keys in `object`, without the address that precedes
-            // them.
             let touched = keys.iter().filter_map(|key| {
                 let own = key
                     .strip_prefix(&object.0[..])

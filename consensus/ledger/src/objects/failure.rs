@@ -3,7 +3,6 @@
 
 use smt_types::operation::{Cause, Failure};
 
-/// Creates a failure that has a `Cause` of its own, such as a trap, and so needs no `kind`.
 pub(crate) fn failure(cause: Cause, text: impl Into<String>) -> Failure {
     Failure { cause, kind: String::new(), text: text.into() }
 }
@@ -31,12 +30,10 @@ pub(crate) fn out_of_fuel() -> Failure {
     failure(Cause::OutOfFuel, "")
 }
 
-/// Creates the failure for a read-only call that tries to change the state.
 pub(super) fn read_only() -> Failure {
     refuse("read_only", "this method changes the object: call it by an operation")
 }
 
-/// Creates the failure for an address at which no object exists.
 pub(super) fn unknown_object() -> Failure {
     refuse("unknown_object", "there is no such object")
 }

@@ -1,13 +1,12 @@
-//! Checks whether a new version of a program is compatible with the old version. The registry runs
-//! this check before it upgrades an object, and the command line runs it to preview an upgrade.
+//! Checks whether a new version of a program is compatible with the old version.
 //!
-//! The check compares the two `Description`s, which declare a program's stored fields, methods and
-//! events. The new version must be able to read the stored data, and old clients' calls must keep
-//! their meaning. A change that breaks either rule is a *misfit*.
+//! The check compares the two [`Description`]s. The new version must be able to
+//! read the stored data, and old clients' calls must keep their meaning. A change that breaks
+//! either rule is a *misfit*.
 //!
 //! Encoded data identifies fields and arguments by position, not by name. So moving a name to
 //! another position is a misfit, even if all types still match. Renaming an argument or a method is
-//! harmless, and only produces a *remark*, a warning for the developer.
+//! harmless, and only produces a remark for the developer.
 //!
 //! Variables named `was` belong to the old version, and those named `now` to the new version.
 
@@ -36,7 +35,6 @@ impl Reader {
     }
 }
 
-/// An incompatibility between two versions, with its explanation for the developer.
 enum Misfit {
     /// An incompatible change. The remedy depends on where it occurs, so the location is added to
     /// the text.
@@ -47,7 +45,6 @@ enum Misfit {
 }
 
 impl Misfit {
-    /// Adds the location to the text of a `Change`, and leaves an `Insertion` as it is.
     fn within(self, place: impl FnOnce(String) -> String) -> Misfit {
         if let Misfit::Change(text) = self { Misfit::Change(place(text)) } else { self }
     }
@@ -150,22 +147,20 @@ impl Description {
     }
 }
 
-/// Returns why the new field cannot read what the old one has stored, or `None` if it can.
 fn field_misfit(old: &Field, new: &Field) -> Option<Misfit> {
     let is_single = |field: &Field| matches!(field.kind, FieldKind::Plain | FieldKind::Value);
     let is_kept_alike = old.kind == new.kind || (is_single(old) && is_single(new));
     if !is_kept_alike || old.key.is_some() != new.key.is_some() {
         return Some(Misfit::Change(format!("it was {old} and is {new}")));
     }
-    // `key_misfit` checks that a table's keys still fit the stored rows. Report an insertion first,
-    // then a change of the keys, and then any other change of the values.
+    // Report an insertion first, then a change of the keys, and then any other change of the
+    // values.
     match misfit(&old.of, &new.of, Reader::NewProgram) {
         found @ Some(Misfit::Insertion(_)) => found,
         found => new.key_misfit(old).map(Misfit::Change).or(found),
     }
 }
 
-/// Returns why clients of the old method cannot call the new one, or `None` if they can.
 fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
     if old.kind != new.kind {
         let word = |method: &Method| match method.kind {
@@ -199,8 +194,6 @@ fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
     })
 }
 
-/// Returns the first change from `old` to `new` that keeps `reader` from decoding everything that
-/// the other version writes.
 fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
     let is_old_client = reader == Reader::OldClient;
     match (old, new) {
@@ -265,12 +258,10 @@ fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Op
     })
 }
 
-/// Returns the first incompatible change among the fields of a struct or variant. `whole` names
-/// that struct or variant in the text.
-///
-/// Fields must keep their names and positions. If the reader has additional fields at the end, they
-/// must be optional. If the writer has additional fields, a client ignores them, but the new
-/// program would lose their data.
+/// Returns the first incompatible change among the fields of the struct or variant that `whole`
+/// names. Fields must keep their names and positions. If the reader has additional fields at the
+/// end, they must be optional. If the writer has additional fields, a client ignores them, but the
+/// new program would lose their data.
 fn fields_misfit(
     whole: std::fmt::Arguments<'_>,
     old: &[Named],
@@ -314,8 +305,6 @@ fn names(list: &[Named]) -> Vec<&str> {
     list.iter().map(|named| named.name.as_str()).collect()
 }
 
-/// Returns the names that `new` adds to `old`, joined into one text. Returns `None` if an old name
-/// is missing or the old names have changed their order.
 fn inserted(old: &[&str], new: &[&str]) -> Option<String> {
     let mut kept = old.iter().copied().peekable();
     let added: Vec<&str> =
@@ -323,8 +312,6 @@ fn inserted(old: &[&str], new: &[&str]) -> Option<String> {
     kept.next().is_none().then(|| added.join("`, `"))
 }
 
-/// Returns the first name that has a different position in `new`, with its old and new positions,
-/// counted from 1.
 fn moved<'a>(old: &[&'a str], new: &[&str]) -> Option<(&'a str, usize, usize)> {
     let places: BTreeMap<&str, usize> = new.iter().copied().zip(1..).collect();
     // Skip `_`, because several arguments can have that name.
@@ -333,7 +320,6 @@ fn moved<'a>(old: &[&'a str], new: &[&str]) -> Option<(&'a str, usize, usize)> {
     changed.find_map(|((was, _), from)| Some((*was, from, *places.get(was)?)))
 }
 
-/// Describes the first difference between two lists of names.
 fn difference(old: &[&str], new: &[&str]) -> Option<String> {
     let place = (0..old.len().max(new.len())).find(|place| old.get(*place) != new.get(*place))?;
     let removed = old.get(place).filter(|was| !new.contains(was));
@@ -347,15 +333,12 @@ fn difference(old: &[&str], new: &[&str]) -> Option<String> {
     })
 }
 
-/// Returns whether the reader's type contains all values of the writer's type, with the same
-/// encoding. `types` is (reader, writer).
 fn is_wider(types: (&Type, &Type)) -> bool {
     match types {
         (Type::Plain(Plain::F64), Type::Plain(Plain::F32))
         | (Type::Plain(Plain::String), Type::Plain(Plain::Char))
         | (Type::Plain(Plain::Bytes), Type::Bytes { .. }) => true,
         (Type::Plain(reader), Type::Plain(writer)) => {
-            // `integers` returns the minimum and maximum of an integer type.
             let both = reader.integers().zip(writer.integers());
             both.is_some_and(|((min, max), (from, to))| min <= from && to <= max)
         }
@@ -363,9 +346,8 @@ fn is_wider(types: (&Type, &Type)) -> bool {
     }
 }
 
-/// Returns whether the reader's collection accepts whatever the writer's can hold. A list accepts
-/// any collection, a set only a set, and an array only an array of the same length. `types` is
-/// (reader, writer).
+/// `types` is (reader, writer). A list accepts any collection, a set only a set, and an array only
+/// an array of the same length.
 fn accepts_collection(types: (&Type, &Type)) -> bool {
     match types {
         (Type::List { .. }, _) | (Type::Set { .. }, Type::Set { .. }) => true,

@@ -1,21 +1,14 @@
 //! Gas balances, and how much of a balance a call may spend (`docs/internals/protocol.md`, 9.9).
-//! Only networks with prices use gas. Before a call, the ledger finds the `Purse` that pays for it
-//! and checks how much that purse allows. After the call, it charges the purse.
-//!
-//! An object can *sponsor* its callers by paying for their calls. A *rate* limits how much gas per
-//! second they may use:
-//!
-//! - The object's owner has no limit, unless the object is *sealed* (closed to upgrades).
-//! - Each *member*, a caller that the program has named, has a rate of its own.
-//! - All other callers are *guests* and share one rate.
+//! Only networks with prices use gas. [`smt_types::gas`] explains sponsors, members, guests and
+//! their rates. The object's owner has no rate, unless the object is
+//! [sealed](super::Instance::is_sealed).
 //!
 //! A rate is a leaky bucket: the gas that a caller has used is a [`Debt`], which shrinks at that
 //! rate. A call's cost is not known in advance, so a call is admitted only if both the balance and
 //! the rate leave room for `CALL_GAS`, the cost of the most expensive call.
 //!
-//! The data is stored in the following *rows*, which are key-value pairs in the objects' state.
-//! Each key is the concatenation of the listed parts. A *holder* is a user or an object that has
-//! gas. `size::row` and `size::value` encode and decode a row, which is absent if it is all zero.
+//! The data is stored in these rows of the objects' state, each of which is absent if it is all
+//! zero:
 //!
 //! | key | value |
 //! | --- | --- |
@@ -48,7 +41,6 @@ pub struct Gas {
 }
 
 impl Gas {
-    /// Returns the part of the balance of `holder` that guests cannot spend.
     pub(super) fn reserve(&self, states: &States, holder: &Address) -> u64 {
         let mut members = states.with_prefix([&holder.0[..], MEMBERS].concat());
         if self.has_distant_members || members.next().is_some() { self.kept } else { 0 }
@@ -93,23 +85,18 @@ impl Debt {
     }
 }
 
-/// Returns the key of the row with a holder's `Gas`.
 pub(super) fn gas_key(holder: &Address) -> Bytes {
     ledger_key(b'g', &[&holder.0])
 }
 
-/// Returns the key of the row with the fraction of a base unit that is still owed to the fee
-/// account.
 pub(super) fn fraction_key() -> Bytes {
     ledger_key(b'g', &[])
 }
 
-/// Returns the key of the row with a member's `Debt`. The row exists as long as the membership.
 pub(super) fn member_key(object: &Address, member: &Address) -> Bytes {
     [&object.0[..], MEMBERS, &member.0].concat().into()
 }
 
-/// Reads a holder's `Gas`, which is all zero if the holder has no row.
 pub(super) fn get(states: &States, holder: &Address) -> Gas {
     size::value(states.get(&gas_key(holder)))
 }
@@ -118,9 +105,9 @@ pub(super) fn get(states: &States, holder: &Address) -> Gas {
 /// sponsor.
 ///
 /// Usually an object pays for itself. But an object that another object has created uses the gas of
-/// its *first ancestor*, the object at the start of its chain of creators. This holds only while
-/// both have the same owner, and both or neither are sealed. Without this condition, the owner of
-/// one object could spend the other object's gas, or leave it without gas.
+/// the object at the start of its chain of creators. This holds only while both have the same
+/// owner, and both or neither are sealed. Without this condition, the owner of one object could
+/// spend the other object's gas, or leave it without gas.
 pub(super) fn sponsor(
     registry: &Address,
     states: &States,
@@ -149,9 +136,7 @@ pub(super) fn sponsor_among(
 #[derive(Clone, Debug)]
 pub(super) struct Purse {
     pub(super) holder: Address,
-    /// Whether the caller counts as the owner, a member or a guest.
     pub(super) role: Role,
-    /// The key of the row with the caller's debt, if the caller is a member.
     member: Option<Bytes>,
     /// The gas that a caller may owe in addition to the normal burst, which is `BURST_SECONDS`
     /// times the rate.
@@ -159,7 +144,6 @@ pub(super) struct Purse {
 }
 
 impl Purse {
-    /// Returns the purse of a holder that spends its own balance, to which no rate applies.
     pub(super) fn own(holder: Address) -> Purse {
         Purse { holder, role: Role::Owner, member: None, overdraft: CALL_GAS }
     }
@@ -195,8 +179,6 @@ impl Purse {
         Purse { overdraft: 2 * CALL_GAS, ..self }
     }
 
-    /// Returns the part of the balance that this purse may spend, and the rate and debt if a rate
-    /// applies.
     fn read(&self, states: &States) -> (u64, Option<(u64, Debt)>) {
         let gas @ Gas { balance, rates, guests, .. } = get(states, &self.holder);
         match (self.role, &self.member) {
@@ -211,7 +193,6 @@ impl Purse {
         }
     }
 
-    /// Returns the maximum debt that a caller with this rate may have. A rate of 0 allows no debt.
     fn debt_max(&self, rate: u64) -> u64 {
         if rate == 0 {
             0
@@ -224,8 +205,6 @@ impl Purse {
     /// returns the reason to give the client if the call costs more.
     pub(super) fn allowance(&self, states: &States, time_us: u64) -> (u64, Shortage) {
         let (balance, rate) = self.read(states);
-        // Choose the reason for a low balance: a user's own gas is used up, a guest has reached the
-        // reserve, or the object's gas is used up.
         let empty = match self.role {
             Role::Owner if !self.holder.is_object() => Shortage::CallerEmpty,
             Role::Guest if get(states, &self.holder).balance >= CALL_GAS => {
@@ -233,7 +212,6 @@ impl Purse {
             }
             _ => Shortage::ObjectEmpty,
         };
-        // `planted` is true only in tests that inject this bug on purpose.
         let Some((rate, debt)) = rate.filter(|_| !planted(Bug::IgnoreRates)) else {
             return (balance, empty);
         };
@@ -284,7 +262,6 @@ impl Purse {
     }
 }
 
-/// Returns the changes that move the gas of a removed object to `heir`.
 pub(super) fn hand_back(states: &States, object: &Address, heir: &Address) -> Changes {
     if !states.contains_key(&gas_key(object)) {
         return Changes::new();

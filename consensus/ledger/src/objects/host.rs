@@ -1,5 +1,5 @@
 //! The host functions, through which a WebAssembly program reads its state, makes payments and so
-//! on. A program imports them from the module `smt`, and `engine.rs` links them.
+//! on.
 //!
 //! `docs/reference/host-functions.md` lists the functions with their parameters and prices. Each
 //! function only copies bytes from and to the module's memory, and leaves the work to a method of
@@ -26,7 +26,7 @@ use std::mem::take;
 use wasmi::errors::HostError;
 use wasmi::{Caller, Engine, Error, Linker, Memory, TrapCode};
 
-/// The base fuel of a host call, on top of the fuel for the work that it does.
+/// The base fuel of a host call.
 pub(super) const HOST_FUEL: u64 = 100;
 
 /// The host's data for a running call, which the engine keeps in its store.
@@ -37,13 +37,11 @@ pub(super) struct Run {
     /// call's arguments. Later they are the result of `invoke`, or a value that did not fit the
     /// module's buffer.
     pub(super) arguments: Vec<u8>,
-    /// The bytes that the program has passed to the host function `answer`.
     pub(super) answer: Vec<u8>,
     pub(super) memory: Option<Memory>,
     pub(super) limiter: Limiter,
 }
 
-/// A failure with which a host function has ended the call.
 #[derive(Debug)]
 pub(super) struct Stopped(pub(super) Failure);
 
@@ -55,12 +53,10 @@ impl fmt::Display for Stopped {
 
 impl HostError for Stopped {}
 
-/// Wraps a failure in the engine's error type, which aborts the running program.
 fn stopped(failure: Failure) -> Error {
     Error::host(Stopped(failure))
 }
 
-/// Returns a linker that provides all host functions to the modules of `engine`.
 pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     let mut linker = Linker::new(engine);
     linker
@@ -71,8 +67,6 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "seed", bytes32(|call| Ok(call.seed().0)))?
         .func_wrap("smt", "program", bytes32(|call| Ok(call.context.program.0)))?
         .func_wrap("smt", "registry", bytes32(|call| Ok(call.context.registry.0)))?
-        // `volatile_context` records that a getter's answer can change without any write. The
-        // deadline is the latest time at which the call could have run.
         .func_wrap("smt", "time", number(|call| call.volatile_context().time_us / 1_000))?
         .func_wrap("smt", "deadline", number(|call| call.volatile_context().deadline_us() / 1_000))?
         .func_wrap("smt", "ordinal", number(|call| call.volatile_context().ordinal))?
@@ -134,7 +128,6 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
             with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
             let line = read_text(&caller, at, length, MAX_VALUE_BYTES)?;
-            // Append the line to the call's debug log.
             caller.data_mut().call.note(&line);
             Ok::<_, Error>(())
         })?
@@ -182,12 +175,10 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "then",
             |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32, gas: u64| {
                 let arguments = copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?;
-                // Name the method that handles the reply to the call's latest payment or message.
                 with_call(&mut caller, |call| call.then(method, arguments, gas))
             },
         )?
         .func_wrap("smt", "declare_gas", |mut caller: Caller<'_, Run>, gas: u64| {
-            // Set how much gas goes with the message that the call has just sent.
             with_call(&mut caller, |call| call.declare_gas(gas))
         })?
         .func_wrap("smt", "gas", |mut caller: Caller<'_, Run>| {
@@ -198,12 +189,10 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         })?
         .func_wrap("smt", "sponsor", |mut caller: Caller<'_, Run>, member: u32, is_member: u32| {
             let member = read_address(&caller, member)?;
-            // Add or remove a member, whose gas the object sponsors at a rate of its own.
             with_call(&mut caller, |call| call.name_member(&member, is_member != 0))
         })?
         .func_wrap("smt", "amount", number(|call| call.context.amount.0))?
         .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| {
-            // The object is removed if this call succeeds.
             with_call(&mut caller, Call::destroy)
         })?
         .func_wrap("smt", "sha256", sha256)?
@@ -256,7 +245,6 @@ fn invoke(
     let result = match with_call(&mut caller, |call| call.invoke(object, method, &arguments))? {
         Ok(answer) => [vec![0], answer].concat(),
         Err(Failure { kind, text, .. }) => {
-            // The function `answer` encodes the failure's kind and text as CBOR.
             [vec![1], answer(&(kind, text)).map_err(stopped)?].concat()
         }
     };
@@ -281,14 +269,12 @@ fn schedule(
     with_call(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
 }
 
-/// Hashes `length` bytes of the module's memory, and writes the 32-byte hash at `to`.
 fn sha256(mut caller: Caller<'_, Run>, at: u32, length: u32, to: u32) -> Result<(), Error> {
     let bytes = copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?;
     let hash = with_call(&mut caller, |call| call.sha256(&bytes))?;
     copy_to_module(&mut caller, to, u32::MAX, Some(&hash)).map(|_| ())
 }
 
-/// Builds a host function that returns 1 for a valid signature of this scheme, and otherwise 0.
 fn verify_signature(
     scheme: Scheme,
 ) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32, u32) -> Result<u32, Error> {
@@ -301,15 +287,12 @@ fn verify_signature(
     }
 }
 
-/// Hashes `count` field elements of 32 bytes each with Poseidon, and writes the hash at `to`.
 fn poseidon(mut caller: Caller<'_, Run>, inputs: u32, count: u32, to: u32) -> Result<(), Error> {
     let inputs = copy_from_module(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
     let hash = with_call(&mut caller, |call| call.poseidon(inputs.as_chunks().0))?;
     copy_to_module(&mut caller, to, u32::MAX, Some(hash.as_bytes())).map(|_| ())
 }
 
-/// Returns 1 if a Groth16 proof is valid under the verifying key `key`, and otherwise 0. `inputs`
-/// is the offset of `count` public inputs of 32 bytes each.
 fn groth16_verify(
     mut caller: Caller<'_, Run>,
     key: u32,
@@ -339,7 +322,6 @@ fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
     copy_to_module(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
 }
 
-/// Builds a host function that writes an address or a hash into the module's memory.
 fn bytes32(
     read: fn(&mut Call) -> Result<[u8; 32], Failure>,
 ) -> impl Fn(Caller<'_, Run>, u32) -> Result<(), Error> {
@@ -351,7 +333,6 @@ fn bytes32(
     }
 }
 
-/// Builds a host function that returns a number.
 fn number(read: fn(&mut Call) -> u64) -> impl Fn(Caller<'_, Run>) -> Result<u64, Error> {
     move |mut caller| {
         with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0).map(|()| read(call)))
@@ -427,7 +408,6 @@ fn copy_to_module(
 ) -> Result<i32, Error> {
     let Some(bytes) = bytes else { return Ok(-1) };
     let fitting = bytes.get(..capacity as usize).unwrap_or(bytes);
-    // Charge fuel for the copied bytes, without a base price.
     with_call(caller, |call| call.pay(0, fitting.len()))?;
     memory(caller)?
         .write(&mut *caller, at as usize, fitting)

@@ -1,9 +1,5 @@
-//! The registry's record of an object: its program, its owner, and the progress of its upgrade.
-//!
-//! The registry (`registry.rs`) stores an `Instance` for each object that it creates. An *upgrade*
-//! replaces the object's program. If the state must be converted for the new program, the upgrade
-//! takes several steps (`upgrade.rs`). It first saves a copy of the state, so that it can be rolled
-//! back. In this file, an *entry* is a key and its value in the object's state.
+//! The registry's record of an object: its program, its owner, and the progress of its
+//! [upgrade](mod@super::upgrade).
 
 use super::state::SAVED;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -28,8 +24,8 @@ pub struct Instance {
     pub upgrade: Option<Upgrade>,
     /// The reason why the last upgrade failed, or an empty text.
     pub error: String,
-    /// Whether the owner has given up the rights to upgrade the object, to remove it, and to
-    /// release its storage.
+    /// Whether the object is *sealed*: its owner has given up the rights to upgrade it, to remove
+    /// it, and to release its storage and gas.
     pub is_sealed: bool,
     /// The object that created this one, if any. The creator gets the storage quota back when this
     /// object is removed.
@@ -62,8 +58,6 @@ impl Instance {
         }
     }
 
-    /// Returns the programs that the object needs (its current one and the target of an upgrade),
-    /// each with the bytes that the program takes from the object's quota.
     pub(super) fn programs(&self) -> impl Iterator<Item = (Digest, u64)> + use<> {
         let next = self.upgrade.as_ref().map(|upgrade| (upgrade.program, upgrade.program_bytes));
         [
@@ -146,7 +140,6 @@ impl Upgrade {
         matches!(self.step, Step::Clear(_))
     }
 
-    /// Returns whether getters must read the saved copy of the state in this step.
     pub(crate) fn has_saved(&self) -> bool {
         matches!(self.step, Step::Index { .. } | Step::Convert(_) | Step::Undo | Step::Restore(_))
     }

@@ -11,7 +11,6 @@ use super::failure::{refuse, unknown_method};
 use super::program::Program;
 use smt_types::operation::Outcome;
 
-/// The maximum number of key-value pairs that `list` returns.
 const LIST_MAX: u32 = 1_000;
 
 /// The program of the built-in table.
@@ -30,16 +29,7 @@ impl KeyValue {
 }
 
 impl Program for KeyValue {
-    /// Decodes the CBOR array `arguments`, and runs the method with the id `method`:
-    ///
-    /// 1. `put` sets the value of a key.
-    /// 2. `remove` deletes a key, and returns whether it existed.
-    /// 3. `add` adds a number to a key's decimal value, and returns the sum. A missing key counts
-    ///    as 0.
-    /// 4. `get` returns the value of a key, if any.
-    /// 5. `list` returns up to `limit` pairs whose keys sort after `after`.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
-        // `read` decodes the given number of arguments, and `answer` encodes the result.
         match method {
             1 => {
                 let (key, value): (String, String) =
@@ -92,8 +82,6 @@ impl Program for KeyValue {
     }
 }
 
-/// Decodes a stored key or value. The lossy conversion changes nothing, because only valid UTF-8 is
-/// ever written.
 fn text(bytes: Option<Vec<u8>>) -> Option<String> {
     bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -1,9 +1,7 @@
 //! Lanes ensure that each operation runs at most once, with a bounded amount of state
 //! (`docs/internals/protocol.md`, 9).
 //!
-//! A *lane* is a sequence of one caller's operations on one object, numbered by `seq`. For each
-//! lane, the state has a *row* (a key-value pair) with the next seq. `entry.rs` checks and advances
-//! that seq for each operation.
+//! For each [lane](smt_types::LaneId), the state has a row with the next seq.
 //!
 //! Keeping these rows for ever would fill the state. So each operation has an expiry time, and a
 //! row lasts only until all operations that have run in its lane have expired. If an operation is
@@ -11,8 +9,7 @@
 //! later, it is rejected as expired. An expired row counts as absent, so it does not matter how
 //! soon the row is deleted.
 //!
-//! The rows are stored in the same map as the objects' states, under the all-zero address, which no
-//! object has. They count against no quota. Each key is the concatenation of the listed parts.
+//! The rows are among the [ledger's own](super::state::ledger_key). They count against no quota.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -36,7 +33,6 @@ const EXPIRY_ROUNDING_US: u64 = 1_000_000;
 /// The stored state of a lane.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Row {
-    /// The seq that the lane's next operation must have.
     pub(super) next: Seq,
     /// The time by which all operations that have run in the lane have expired, in microseconds.
     pub(super) until_us: u64,
@@ -47,12 +43,10 @@ fn encode(lane: &LaneId) -> Vec<u8> {
     (lane.object, lane.caller, lane.lane).to_bytes()
 }
 
-/// Returns the key of a lane's row. `lane` is the result of [`encode`].
 fn row_key(lane: &[u8]) -> Bytes {
     ledger_key(b'l', &[lane])
 }
 
-/// Returns the key of a lane in the expiry index.
 fn index_key(until_us: u64, lane: &[u8]) -> Bytes {
     ledger_key(b'x', &[&until_us.to_be_bytes(), lane])
 }
@@ -68,12 +62,10 @@ pub(super) fn object_of(key: &[u8]) -> Option<Address> {
     lane.first_chunk().copied().map(Address)
 }
 
-/// Reads a lane's row, even if it has expired.
 fn stored(states: &States, lane: &[u8]) -> Option<Row> {
     decode(states.get(&row_key(lane))?)
 }
 
-/// Returns a lane's row, unless it has expired at `time_us`.
 pub(super) fn row(states: &States, lane: &LaneId, time_us: u64) -> Option<Row> {
     stored(states, &encode(lane)).filter(|row| row.until_us > time_us)
 }
@@ -84,9 +76,7 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
     let lane = encode(&operation.lane_id());
     let old = stored(states, &lane);
     let before = old.filter(|row| row.until_us > time_us).unwrap_or_default();
-    // `planted` is true only in tests that inject a bug on purpose.
     let is_out_of_order = || before.next != operation.seq && !planted(Bug::IgnoreOperationSeq);
-    // An operation is timely if it has not expired, and does not expire too far in the future.
     if !operation.is_timely(time_us) || is_out_of_order() {
         return None;
     }
@@ -96,7 +86,6 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
         row_key(&lane),
         Some(Row { next: before.next.next()?, until_us }.to_bytes().into()),
     )]);
-    // If the row is new or its expiry has changed, update the expiry index.
     if old.is_none_or(|old| old.until_us != until_us) {
         changes.extend(old.map(|old| (index_key(old.until_us, &lane), None)));
         changes.insert(index_key(until_us, &lane), Some(Bytes::default()));
@@ -104,8 +93,6 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
     Some(changes)
 }
 
-/// Returns the changes that delete the oldest lanes that have expired at `time_us`, both their rows
-/// and their keys in the expiry index. This runs at the start of each log entry.
 pub(super) fn delete_expired(states: &States, time_us: u64) -> Changes {
     let (first, end) = (index_key(0, &[]), index_key(time_us.saturating_add(1), &[]));
     let length = first.len();

@@ -1,5 +1,4 @@
-//! Limits the memory and the function table of a running WebAssembly module. The engine, wasmi,
-//! consults the `Limiter` whenever it creates or grows either of them.
+//! Limits the memory and the function table of a running WebAssembly module.
 
 use super::structure::{ELEMENTS_MAX, PAGES_MAX};
 use wasmi::ResourceLimiter;
@@ -17,9 +16,6 @@ pub(super) struct Limiter {
 }
 
 impl Limiter {
-    /// Handles a failed attempt to grow. If the machine is out of memory (`is_exhausted`), this
-    /// records the fact and returns an error, which aborts the module. For any other failure it
-    /// returns `Ok`, and the module sees −1.
     fn failed(&mut self, is_exhausted: bool) -> Result<(), LimiterError> {
         self.is_exhausted |= is_exhausted;
         if is_exhausted { Err(LimiterError::ResourceLimiterDeniedAllocation) } else { Ok(()) }
@@ -27,7 +23,6 @@ impl Limiter {
 }
 
 impl ResourceLimiter for Limiter {
-    /// Allows the memory to grow to `bytes` if that is at most `PAGES_MAX` pages of 64 KiB.
     fn memory_growing(
         &mut self,
         _: usize,
@@ -37,7 +32,6 @@ impl ResourceLimiter for Limiter {
         Ok(bytes <= (PAGES_MAX as usize) << 16)
     }
 
-    /// Allows the function table to grow to at most `ELEMENTS_MAX` entries.
     fn table_growing(
         &mut self,
         _: usize,

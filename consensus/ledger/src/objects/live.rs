@@ -1,22 +1,18 @@
-//! `LiveObjects` is the live state of a shard's objects. This file finds an object's program and
-//! calls it, both for log entries (`entry.rs`) and for *queries*, which are clients' read-only
-//! calls outside the log.
-//!
-//! All state is in one ordered map, whose key-value pairs are called *rows*. Each key begins with
-//! the address of its object.
+//! [`LiveObjects`] is the live state of a shard's objects. This file finds an object's program and
+//! calls it, both for log entries and for queries.
 //!
 //! Most objects run a WebAssembly module, and have a record (`Instance`) in the registry. Two
-//! objects of each shard are *built in* and have no record: the registry itself, and a key-value
-//! *table* that anyone may change.
+//! objects of each shard are built in and have no record: the registry itself, and a [key-value
+//! table](super::KeyValue).
 
 use super::budgets;
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
+use super::change_log::{ChangeLog, ReadSet, VOLATILE};
 use super::charges;
 use super::description::{INIT, MethodKind};
 use super::engine::Module;
 use super::failure::{failure, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, TABLE_PROGRAM, Upgrade};
-use super::journal::{Journal, ReadSet, VOLATILE};
 use super::key_value::KeyValue;
 use super::lanes;
 use super::program::Program;
@@ -47,36 +43,26 @@ pub struct LiveObjects {
     /// The limits from the genesis. The budgets in them may have been changed since.
     pub(super) limits: Limits,
     pub(super) fee_account: Option<Address>,
-    /// The address of the built-in table.
     table: Address,
     pub(crate) registry: Address,
-    /// The rows of all objects.
     pub(crate) states: States,
-    /// The compiled form of the programs that are published in `states`.
     pub(crate) programs: Programs,
-    /// The position of the last log entry that has run.
     pub(crate) ran: u64,
-    pub(super) journal: Journal,
+    pub(super) change_log: ChangeLog,
 }
 
 /// The results of running one log entry, which accumulate as its items run.
 #[derive(Debug, Default)]
 pub(crate) struct Done {
-    /// The outcomes of the entry's calls, in order.
     pub(crate) ran: Vec<Ran>,
-    /// The keys that the entry has changed.
     pub(crate) changed: Vec<Bytes>,
-    /// The fuel that the items have used so far.
     pub(super) fuel: u64,
-    /// The fuel, bytes and gas that each item has used.
     pub(super) used: Vec<Used>,
-    /// What is left of the shard's budget after the items so far.
     pub(super) budget: Budget,
     /// The payer of the running item, and the maximum gas that the item may cost. It is `None` on a
     /// network without prices, and for a `Deliver` item, which only moves messages into the
     /// objects' queues.
     pub(super) tab: Option<Tab>,
-    /// The gas that the items have taken from their payers' balances.
     pub(super) gas: u64,
     /// The price of `gas`, which goes to the shard's fee account.
     pub(super) gas_fees: Amount,
@@ -106,7 +92,6 @@ impl Queried {
     }
 }
 
-/// An object's program, with the object's owner and any upgrade in progress.
 pub(super) struct Found {
     pub(super) program: Arc<dyn Program>,
     /// The hash of the program, or zeros for a built-in program.
@@ -130,8 +115,6 @@ pub fn built_in_description(shard: ShardAddress, object: &Address) -> Option<&'s
 }
 
 impl LiveObjects {
-    /// Builds the live state from `states`, the result of the log up to position `ran`. Compiles
-    /// all published programs.
     pub(crate) fn new(
         shard: ShardAddress,
         limits: Limits,
@@ -148,13 +131,12 @@ impl LiveObjects {
             states,
             programs: Programs::new(rules),
             ran,
-            journal: Journal::after(ran),
+            change_log: ChangeLog::after(ran),
         };
         live.uncompiled().iter().for_each(|program| live.compile(program));
         live
     }
 
-    /// Sets the rules by which modules are checked when they are published.
     pub(crate) fn change_rules(&mut self, rules: Rules) {
         self.programs.rules = rules;
     }
@@ -163,7 +145,7 @@ impl LiveObjects {
     /// copy lacks the compiled programs that have been removed since: see
     /// [`LiveObjects::with_removed_programs`].
     pub(crate) fn at(&self, states: States, ran: u64) -> LiveObjects {
-        LiveObjects { states, ran, journal: Journal::after(ran), ..self.clone() }
+        LiveObjects { states, ran, change_log: ChangeLog::after(ran), ..self.clone() }
     }
 
     /// Compiles the programs that are published in this earlier state but have been removed since.
@@ -174,7 +156,6 @@ impl LiveObjects {
         Some(self)
     }
 
-    /// Returns the hashes of the published programs that have no compiled module in `programs`.
     fn uncompiled(&self) -> Vec<Digest> {
         let prefix = program_prefix(&self.registry);
         let rows = self.states.starting_at(&prefix);
@@ -183,7 +164,6 @@ impl LiveObjects {
         programs.filter(|program| self.programs.get(program).is_none()).collect()
     }
 
-    /// Reads a published program from the registry's state, compiles it, and adds it to `programs`.
     fn compile(&mut self, program: &Digest) {
         if let Some(bytes) = self.program(program) {
             // The registry checks each module before publishing it. So compiling can fail only in a
@@ -206,7 +186,6 @@ impl LiveObjects {
         budgets::get(&self.states, &self.limits)
     }
 
-    /// Returns the settings that determine the storage limit of each object and key.
     pub(super) fn storage(&self) -> Storage {
         Storage { table: self.table, registry: self.registry, prices: self.limits.prices }
     }
@@ -229,7 +208,6 @@ impl LiveObjects {
         self.ran
     }
 
-    /// Returns the rows of all objects, in key order.
     pub(crate) fn all(&self) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
         self.states.iter()
     }
@@ -266,13 +244,10 @@ impl LiveObjects {
         records::module(&self.registry, &self.states, program)
     }
 
-    /// Returns the compiled module of a published program.
     pub(crate) fn module(&self, program: &Digest) -> Option<Arc<Module>> {
         self.programs.get(program)
     }
 
-    /// Looks up an object's program and owner. Returns `None` if the object does not exist or has
-    /// been removed.
     pub(super) fn find(&self, object: &Address) -> Option<Found> {
         self.find_by(object, || self.instance(object).filter(|found| !found.is_removed()))
     }
@@ -283,8 +258,6 @@ impl LiveObjects {
         self.find_by(&call.context.object, || call.instance(&self.registry, &call.context.object))
     }
 
-    /// Looks up an object's program and owner. `instance` supplies the object's registry record,
-    /// and is called only if the object is not built in.
     fn find_by(
         &self,
         object: &Address,
@@ -323,14 +296,12 @@ impl LiveObjects {
         }
     }
 
-    /// Returns the state of a lane (one caller's sequence of operations on an object), or `None` if
-    /// there is no such object.
+    /// Returns the state of a lane, or `None` if there is no such object.
     #[must_use]
     pub fn lane(&self, lane: &LaneId) -> Option<LaneState> {
         let is_open = self.is_open(&lane.object);
         let row = lanes::row(&self.states, lane, self.time_us());
-        // `until_us` is the time at which the ledger forgets the lane. A new or forgotten lane
-        // starts at seq 0.
+        // A new or forgotten lane starts at seq 0.
         let (next, until_us) = row.map_or((Seq(0), u64::MAX), |row| (row.next, row.until_us));
         (is_open || self.has(&lane.object)).then_some(LaneState { next, until_us, is_open })
     }
@@ -346,8 +317,6 @@ impl LiveObjects {
         if changes.is_empty() {
             return Vec::new();
         }
-        // `charges::enter` writes the changes, updates the storage accounting, and returns all
-        // written keys.
         let (keys, registry) =
             (charges::enter(&self.storage(), &mut self.states, changes), self.registry);
         for key in keys.iter().filter(|key| key.starts_with(&registry.0)) {
@@ -364,8 +333,6 @@ impl LiveObjects {
         keys
     }
 
-    /// Returns write access to the objects' balances and their queues of waiting calls. The keys
-    /// that are changed through it are recorded in `done`.
     pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {
         Queues {
             registry: self.registry,
@@ -375,7 +342,6 @@ impl LiveObjects {
         }
     }
 
-    /// Fills in the parts of a call's context that depend on its object and on the shard.
     pub(super) fn context(&self, program: Digest, owner: Address, context: Context) -> Context {
         Context { program, owner, registry: self.registry, fee: self.limits.fee(), ..context }
     }
@@ -411,9 +377,8 @@ impl LiveObjects {
         call.objects = Some(Box::new(self.clone()));
         let mut called = call.run(&*found.program, method, arguments);
         if is_foreign {
-            called.notes.log.clear();
+            called.outputs.log.clear();
         }
-        // Fail the call if its changes would exceed a storage quota.
         charges::admit(&self.storage(), &self.states, called)
     }
 
@@ -446,10 +411,10 @@ impl LiveObjects {
         Some(Queried { outcome, fuel, reads: ReadSet::new(reads), has_read_caller })
     }
 
-    /// Returns the journal of the keys that the newest entries have changed.
+    /// Returns the keys that the newest entries have changed.
     #[must_use]
-    pub fn journal(&self) -> &Journal {
-        &self.journal
+    pub fn change_log(&self) -> &ChangeLog {
+        &self.change_log
     }
 }
 
@@ -458,26 +423,21 @@ impl Shard for LiveObjects {
         LiveObjects::storage(self)
     }
 
-    /// Returns whether `program` declares `method` as a handler for the replies to its messages.
     fn takes_replies(&self, program: &Digest, method: u32) -> bool {
         self.module(program).is_some_and(|module| {
             module.description.method(method).is_some_and(|method| method.kind == MethodKind::Reply)
         })
     }
 
-    /// Returns whether `method` of `program` is public, so that clients and objects can call it.
     fn offers(&self, program: &Digest, method: u32) -> bool {
         self.module(program).is_some_and(|module| module.offers(method))
     }
 
-    /// Calls the constructor `init` of the call's object, which the registry has just created.
     fn init(&self, call: Call, arguments: &[u8]) -> Called {
         let Some(found) = self.find_for(&call) else { return Called::failed(unknown_object()) };
         self.enter(&found, call, INIT, arguments)
     }
 
-    /// Calls a public method of the object that the call's context names. The call fails if the
-    /// object or method does not exist, or if it brings money that the method does not accept.
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called {
         let (object, is_query) = (call.context.object, call.is_query);
         let mut called = match self.find_for(&call) {

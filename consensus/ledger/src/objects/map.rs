@@ -1,6 +1,6 @@
 //! An ordered map from bytes to bytes, which holds the state of all objects of a shard. It is a
-//! copy-on-write B+ tree. A *row* is a key with its value, and each leaf is a *page* that packs
-//! neighbouring rows into one allocation.
+//! copy-on-write B+ tree. Each leaf is a [`Page`], which packs neighbouring rows into one
+//! allocation.
 //!
 //! The ledger has its own map to save memory. A general-purpose map needs two allocations and two
 //! pointers for each row, and stores each key in full, although all keys of an object begin with
@@ -31,7 +31,6 @@ use std::sync::Arc;
 pub(super) const PAGE_BYTES: usize = 1 << 10;
 const CHILDREN_MAX: usize = 16;
 
-/// A key and its value.
 pub(crate) type Row<'a> = (Vec<u8>, &'a [u8]);
 
 /// An ordered map from bytes to bytes. A clone is cheap, and is not affected by later changes.
@@ -48,13 +47,11 @@ enum Node {
     Branch(Arc<Branch>),
 }
 
-/// An inner node of the tree.
 #[derive(Clone)]
 struct Branch {
-    /// The separator keys, called *bounds*. The keys in child `i` are less than bound `i`, and the
-    /// keys in child `i + 1` are not. Bounds seldom change, so copies of the branch share them.
+    /// The separator keys. The keys in child `i` are less than bound `i`, and the keys in child `i
+    /// + 1` are not. Bounds seldom change, so copies of the branch share them.
     bounds: Arc<Bounds>,
-    /// The children. There are at least two, and all have the same height.
     children: Vec<Node>,
 }
 
@@ -83,7 +80,6 @@ impl Map {
         self.get(key).is_some()
     }
 
-    /// Sets the value at a key, or removes it.
     pub(crate) fn set(&mut self, key: &[u8], value: Option<&Arc<[u8]>>) {
         self.replace(key, value, &mut |_| ());
     }
@@ -108,17 +104,14 @@ impl Map {
         }
     }
 
-    /// Returns all rows, in the order of their keys.
     pub(crate) fn iter(&self) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(&[])
     }
 
-    /// Returns the rows whose keys are not less than `first`.
     pub(crate) fn starting_at<'a>(
         &'a self,
         first: &[u8],
     ) -> impl Iterator<Item = Row<'a>> + use<'a> {
-        // `seek` returns the rows of one page from `key` on, and the next page's lower bound.
         let seek = |key: &[u8]| {
             let (page, end) = self.page(key);
             (page.seek(key).rows, end)
@@ -127,19 +120,15 @@ impl Map {
         std::iter::from_fn(move || {
             loop {
                 if let Some(row) = rows.next() {
-                    // A row omits the prefix that it shares with the previous key, so rebuild its
-                    // key.
                     row.advance(&mut key);
                     return Some((key.clone(), row.value.bytes()));
                 }
-                // This page is exhausted. Pages have no sibling pointers, so find the next page by
-                // its lower bound.
+                // Pages have no sibling pointers, so find the next page by its lower bound.
                 (rows, end) = seek(end?);
             }
         })
     }
 
-    /// Returns the rows whose keys are greater than `key`.
     pub(crate) fn after<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
         self.starting_at(&[key, &[0]].concat())
     }
@@ -150,16 +139,13 @@ impl Map {
         let earlier =
             std::iter::successors(Some(first), |(_, start)| Some(self.page_before((*start)?)))
                 .skip(1);
-        // `backwards` lists a page's rows in descending order: those below the given key, or all.
         first.0.backwards(Some(key)).chain(earlier.flat_map(|(page, _)| page.backwards(None)))
     }
 
-    /// Returns the rows from `first` to `last`, both included.
     pub(crate) fn between(&self, first: &[u8], last: &[u8]) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(first).take_while(move |(key, _)| key.as_slice() <= last)
     }
 
-    /// Returns the rows whose keys begin with `prefix`.
     pub(crate) fn with_prefix(&self, prefix: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(prefix.as_ref())
             .take_while(move |(key, _)| key.starts_with(prefix.as_ref()))
@@ -219,7 +205,6 @@ impl Node {
         match self {
             Node::Leaf(page) => Page::set(page, key, value, on_old),
             Node::Branch(branch) => {
-                // The number of bounds up to `key` is the index of the child to which it belongs.
                 let (index, branch) = (branch.bounds.count_up_to(key), Arc::make_mut(branch));
                 let was_there = branch.children[index].set(key, value, on_old);
                 branch.rebalance(index);
@@ -228,8 +213,6 @@ impl Node {
         }
     }
 
-    /// Returns whether the node is below a third of its size limit, so that its parent must merge
-    /// it with a neighbour.
     fn is_small(&self) -> bool {
         match self {
             Node::Leaf(page) => page.weight() < PAGE_BYTES / 3,
@@ -237,8 +220,6 @@ impl Node {
         }
     }
 
-    /// Splits the node if it is too large. The node keeps the first half. Returns the separator key
-    /// between the halves, and a new node with the second half.
     fn split_if_large(&mut self) -> Option<(Arc<[u8]>, Node)> {
         match self {
             Node::Leaf(page) if page.weight() > PAGE_BYTES => {
@@ -262,9 +243,7 @@ impl Node {
 }
 
 impl Branch {
-    /// Restores the size limits after the child at `index` has changed. A child that is too small
-    /// is merged with its left neighbour, or with its right one if it is the first child. A child
-    /// that is too large, perhaps through that merge, is split.
+    /// Restores the size limits after the child at `index` has changed.
     fn rebalance(&mut self, mut index: usize) {
         let Branch { bounds, children } = self;
         if children[index].is_small() {

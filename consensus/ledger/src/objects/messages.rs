@@ -1,23 +1,14 @@
-//! Delivers messages and their replies, and calls the methods that handle them
-//! (`docs/internals/protocol.md`, 9.5).
+//! Delivers [messages and their replies](smt_types::credit), and calls the methods that handle them
+//! (`docs/internals/protocol.md`, 9.5). The sender prepays [postage](smt_types::gas) for both, and
+//! any further gas comes from the running item's [`Tab`].
 //!
-//! A *message* is a payment to an object, or one object's call of another. Each gets exactly one
-//! *reply*, and a message from an object is *pending* until that reply has run. A reply is either
-//! an *answer* or a *refusal*. The sender prepays gas for both the message and the reply, and this
-//! gas is called *postage*.
-//!
-//! A program handles plain payments in its *receiver method*. After sending a message, it can call
-//! `then` to name the *reply method* that will handle the reply.
+//! A program handles plain payments in its [receiver method](super::MethodKind::Receiver). After
+//! sending a message, it can call `then` to name the method that will handle the reply.
 //!
 //! Money that comes with a message or reply is added to the object's balance inside the call, so it
 //! stays there only if the call succeeds. A message whose call fails is refused, and its money goes
-//! back. A reply whose method fails stays pending with its money, and any caller may retry it.
-//!
-//! On a network with prices, gas beyond the postage comes from a `Purse`: a gas balance, with a
-//! *rate* that limits how fast a caller may spend it. A `Tab` combines the postage and the purse of
-//! the running log item. Its *allowance* is the maximum gas that the item may take from the purse.
-//!
-//! `Called` is the result of one call, and `Done` collects the results of the running log entry.
+//! back. A reply whose method fails stays [pending](super::Pending) with its money, and any caller
+//! may retry it.
 
 use super::built_in::{answer, read};
 use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
@@ -33,20 +24,16 @@ use ciborium::Value;
 use smt_consensus::planted::{Bug, planted};
 use smt_types::credit::{Content, Credit};
 use smt_types::gas::{CALL_GAS, REPLY_GAS, Shortage};
-use smt_types::operation::{Cause, DueCall, Failure, Notes};
+use smt_types::operation::{Cause, DueCall, Failure, Outputs};
 use smt_types::payment::MAX_SENT_BYTES;
 use smt_types::{Address, Amount, Bounded, Epoch, Seq};
 
-/// Returns the result of a message that is refused without calling any method.
 pub(super) fn refuse_message(message: Credit, failure: Failure) -> Called {
     let (method, arguments) =
         message.call().map(|(method, arguments)| (method, arguments.to_vec())).unwrap_or_default();
     with_reply(Called::failed(failure), message, method, arguments)
 }
 
-/// Adds the reply to the result of a message's call. The reply carries the answer, or a refusal if
-/// the call has failed. The message, `method` and `arguments` are recorded in the result too, so
-/// that clients can look up what was called.
 fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u8>) -> Called {
     if called.outcome.as_ref().is_ok_and(|answer| answer.len() > MAX_SENT_BYTES) {
         called =
@@ -54,10 +41,8 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
     }
     let reply = match &called.outcome {
         Ok(answer) => {
-            // `refund` is the money that goes back with the answer. Only the registry sets it.
             message.reply(called.refund, Content::Answer(Bounded::truncated(answer.clone())))
         }
-        // This deliberate bug loses the refused money. Only tests switch it on.
         Err(_) if planted(Bug::KeepRefusedPayment) => {
             message.reply(Amount::ZERO, Content::refusal("", ""))
         }
@@ -70,13 +55,11 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
     };
     // The reply goes first, so that the sender has settled what the receiver has accepted before
     // the receiver's own messages spend it.
-    called.notes.sent.insert(0, reply);
-    called.notes.due = Some(DueCall { credit: Some(message), method, arguments });
+    called.outputs.sent.insert(0, reply);
+    called.outputs.due = Some(DueCall { credit: Some(message), method, arguments });
     called
 }
 
-/// Encodes the arguments of a receiver method, which handles plain payments. `is_returned` is true
-/// if the money is the object's own payment coming back.
 fn receiver_arguments(amount: Amount, memo: &[u8], is_returned: bool) -> Vec<u8> {
     answer(&((amount.0, String::from_utf8_lossy(memo), is_returned),)).unwrap_or_default()
 }
@@ -84,7 +67,6 @@ fn receiver_arguments(amount: Amount, memo: &[u8], is_returned: bool) -> Vec<u8>
 /// Encodes the arguments of a reply method. The first is the record of the message's outcome. The
 /// rest are the items of `further`, the array that the program passed to `then`.
 fn reply_arguments(reply: &Credit, further: &[u8]) -> Option<Vec<u8>> {
-    // The outcome is the answer's bytes, or the kind and the text of a refusal.
     let outcome = reply.outcome()?;
     let record =
         answer(&(Value::from(outcome.as_ref().copied().unwrap_or_default()), outcome.err()))
@@ -105,12 +87,11 @@ impl Call {
 }
 
 impl LiveObjects {
-    /// Runs a `Deliver` item, which moves the messages and replies that cuts have brought into
-    /// their objects' queues.
+    /// Moves the messages and replies that cuts have brought into their objects' queues.
     ///
     /// Messages that have expired, or whose object does not exist, are refused here, so that they
     /// do not delay the calls in any queue. A destroyed object's balance is forwarded to its heir
-    /// if its owner has ended. Returns a result with these credits in `notes.sent`, or `None` if
+    /// if its owner has ended. Returns a result with these credits in `outputs.sent`, or `None` if
     /// there are none.
     pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) -> Option<Called> {
         let mut sent = Vec::new();
@@ -134,18 +115,14 @@ impl LiveObjects {
                 (false, true) => sent.extend(forward_to_heir(&credit)),
             }
         }
-        let notes = Notes { sent, ..Notes::default() };
-        // `Called::failed` only supplies empty values for the other fields. Its failure is
-        // replaced.
-        (!notes.sent.is_empty()).then(|| Called {
+        let outputs = Outputs { sent, ..Outputs::default() };
+        (!outputs.sent.is_empty()).then(|| Called {
             outcome: Ok(Vec::new()),
-            notes,
+            outputs,
             ..Called::failed(unknown_object())
         })
     }
 
-    /// Stores a reply with the pending message that it answers, and adds it to its object's queue.
-    /// A reply that needs no call is handled at once instead.
     fn deliver_reply(&mut self, time_us: u64, reply: Credit, done: &mut Done) {
         let (object, number, pending) =
             (reply.payee, reply.seq, pending::answered_by(&self.states, &reply));
@@ -215,8 +192,6 @@ impl LiveObjects {
         called
     }
 
-    /// Calls the method that a message names, or the program's receiver method if it names none.
-    /// Also returns that method and its arguments.
     fn call_with_message(
         &self,
         call: Call,
@@ -237,8 +212,8 @@ impl LiveObjects {
     }
 
     /// Runs the queued reply to a pending message, and records a failure so that the reply can be
-    /// retried. `number` identifies the message. If the allowance is below `CALL_GAS`, the cost of
-    /// the most expensive call, the reply gets only the fuel that its postage covers.
+    /// retried. If the allowance is below `CALL_GAS`, the cost of the most expensive call, the
+    /// reply gets only the fuel that its postage covers.
     pub(super) fn run_reply(
         &mut self,
         number: Seq,
@@ -246,8 +221,6 @@ impl LiveObjects {
         done: &mut Done,
     ) -> Option<Called> {
         let pending = pending::get(&self.states, &context.object, number)?;
-        // `for_follow_up` lets a reply overdraw the rate further than a new call may, so that a
-        // flood of new calls cannot starve it.
         let purse = self.limits.prices.map(|_| {
             Purse::of(&self.registry, &self.states, &context.object, &pending.behalf)
                 .for_follow_up()
@@ -263,7 +236,6 @@ impl LiveObjects {
             (Some(tab), Err(Failure { cause: Cause::OutOfFuel, .. })) => {
                 called.fail(refuse(tab.shortage.word(), tab.shortage.to_string()))
             }
-            // Fail the call if the tab does not cover its cost.
             _ => self.require_gas(called, done),
         };
         let mut queues = self.queues(done);
@@ -282,7 +254,7 @@ impl LiveObjects {
                 queues.set_pending(&context.object, number, &Pending { failed, ..pending });
             }
         }
-        called.notes.due = Some(due);
+        called.outputs.due = Some(due);
         Some(called)
     }
 
@@ -314,9 +286,6 @@ impl LiveObjects {
     ///
     /// If the program named no method with `then`, returned money goes to the receiver method. If
     /// there is no receiver method either, the money goes straight into the balance.
-    ///
-    /// Returns the call's result, and a record of the method and arguments that were used. Returns
-    /// `None` if the reply has not arrived or the object does not exist.
     fn call_with_reply(&self, call: Call, pending: &Pending) -> Option<(Called, DueCall)> {
         let (reply, object) = (pending.reply.clone()?, call.context.object);
         let (found, mut call) = (self.find(&object)?, call.caused_by(&reply));
@@ -332,10 +301,8 @@ impl LiveObjects {
                 (None, None) => (None, reply_arguments(&reply, NO_ARGUMENTS)?),
             };
         let called = match method {
-            // `enter` runs the method although it is not public.
             Some(method) => self.enter(&found, call, method, &arguments),
             None => {
-                // No program runs. Mention a refusal in the debug log, and complete the call.
                 if let Some(Err((kind, text))) = reply.outcome() {
                     call.note(&format!("message {} was refused: {text} ({kind})", reply.seq));
                 }

@@ -1,13 +1,8 @@
 //! Charges the log's items to their payers in gas, and tells the rest of the node who can pay
 //! (`docs/internals/protocol.md`, 9.9).
 //!
-//! A *holder* is a key or an object that has a gas balance, and a *refill* adds gas to that
-//! balance. An object that sponsors its callers limits their gas per second with a *rate*.
-//!
-//! A `Purse` is the balance that pays for a call, with the rate that applies to the caller. The
-//! purse's *allowance* is the maximum gas that a call may take from it now. A `Tab` holds the
-//! purse, the allowance and any prepaid gas of the running item. `Done` collects the results of the
-//! running log entry.
+//! A [`Purse`] pays for a call, and a [`Tab`] limits the
+//! running item. [`smt_types::gas`] explains sponsors and rates.
 
 use super::call::{Called, WRITE_FUEL};
 use super::gas::{self, Gas, Purse, fraction_key};
@@ -22,8 +17,6 @@ use smt_consensus::ports::Unpaid;
 use smt_types::gas::{CALL_GAS, FEE_GAS, Payer, Role, Shortage};
 use smt_types::{Address, Amount, LaneId, Operation};
 
-/// The gas and the fuel that it costs to wake an object whose scheduled calls have been waiting for
-/// a refill.
 const WAKE_GAS: u64 = 10 * WRITE_FUEL;
 const WAKE_FUEL: u64 = 2 * WRITE_FUEL;
 
@@ -54,7 +47,6 @@ impl LiveObjects {
         self.gas(holder).reserve(&self.states, holder)
     }
 
-    /// Returns whether `object` never pays for calls of `method`.
     pub(super) fn is_paid_by_caller(&self, object: &Address, method: u32) -> bool {
         let module = self.instance(object).and_then(|instance| self.module(&instance.program));
         module.is_some_and(|it| it.description.method(method).is_some_and(|it| it.caller_pays))
@@ -69,8 +61,7 @@ impl LiveObjects {
     }
 
     /// Returns the object whose gas, rates and members `object` uses. This is normally `object`
-    /// itself. But if object A has created B, and B has created C, then A pays for all three (see
-    /// `gas::sponsor` for the conditions).
+    /// itself (see `gas::sponsor` for the exception).
     #[must_use]
     pub fn sponsor(&self, object: &Address) -> Address {
         gas::sponsor(&self.registry, &self.states, object).0
@@ -97,18 +88,13 @@ impl LiveObjects {
         Some(Funds { holder: purse.holder, role: purse.role, allowance, shortage })
     }
 
-    /// Returns the purse that pays for an operation, or `None` on a network without prices.
     pub(super) fn purse(&self, object: &Address, caller: &Address, payer: Payer) -> Option<Purse> {
         self.limits.prices.map(|_| match payer {
-            // `planted(..)` is false except in tests that switch on a deliberate bug.
             Payer::Caller if !planted(Bug::ChargeObjectForCaller) => Purse::own(*caller),
-            // The object's sponsor pays, at the rate that applies to this caller.
             _ => Purse::of(&self.registry, &self.states, object, caller),
         })
     }
 
-    /// Returns the share of the shard's budget to which a lane's operations are charged. It depends
-    /// on who pays for them.
     pub(crate) fn share(&self, lane: &LaneId) -> Share {
         // An operation on the all-zero address calls nothing. A replica puts it into the log to
         // confirm that its state is up to date for a read.
@@ -143,8 +129,6 @@ impl LiveObjects {
         (allowance < CALL_GAS).then(|| Unpaid { shortage, wait_us: wait_us() })
     }
 
-    /// Returns the call unchanged if the running item's tab covers its cost, and otherwise turns it
-    /// into a failure.
     pub(super) fn require_gas(&self, called: Called, done: &Done) -> Called {
         match &done.tab {
             Some(tab) => tab.admit(&self.states, called),
@@ -152,8 +136,6 @@ impl LiveObjects {
         }
     }
 
-    /// Takes the part of an item's `gas` that was not prepaid from the tab's purse. Nothing is
-    /// taken if the tab's allowance is 0.
     pub(super) fn charge(&mut self, tab: &Tab, gas: u64, done: &mut Done) {
         let owed = gas.saturating_sub(tab.prepaid);
         if owed > 0 && tab.allowance > 0 {
@@ -161,8 +143,6 @@ impl LiveObjects {
         }
     }
 
-    /// Takes `gas` from a purse, or as much as its balance permits, and adds the gas taken to the
-    /// log entry's total.
     fn spend(&mut self, purse: &Purse, gas: u64, done: &mut Done) {
         let (changes, taken) = purse.spend(&self.states, gas, self.time_us());
         done.changed.extend(self.apply(changes));

@@ -1,20 +1,15 @@
 //! The effects of a call outside its object: payments, messages, calls to other objects, and
-//! scheduled calls. Programs request them through the host functions in `host.rs`. They take effect
-//! only if the operation succeeds.
+//! scheduled calls. They take effect only if the operation succeeds.
 //!
 //! An object can reach another object in two ways:
 //!
-//! - A *message* is a payment or method call that runs later, in any shard. It is *pending* until
-//!   the sender has handled its reply.
-//! - A *nested call* runs at once, inside the same operation. Unless it calls the registry, both
-//!   objects must be of one *family*, a group of addresses that share a shard however large the
-//!   network is. The *chain* is the stack of objects whose calls are in progress.
+//! - A [message](smt_types::credit) is a payment or method call that runs later, in any shard.
+//! - A nested call runs at once, inside the same operation. Unless it calls the registry, both
+//!   objects must be of one [family](smt_types::Address::family). The chain is the stack of objects
+//!   whose calls are in progress.
 //!
 //! Programs can read the error texts in this file. So changing a text could make replicas of
 //! different releases diverge.
-//!
-//! `Call::spend` and `Call::pay` charge fuel: a price, plus the cost of copying the number of bytes
-//! in their last argument. An `Expense` only labels that fuel on the call's itemised bill.
 
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
@@ -30,10 +25,8 @@ use smt_types::operation::{Cause, Failure, NestedCall, Outcome};
 use smt_types::payment::{MAX_SENT_BYTES, call_memo, check_form};
 use smt_types::{Address, Amount, Bounded, Canonical, Domain, PaymentId, Seq, hash};
 
-/// The fuel that it costs to send a payment or a message, or to schedule a call.
 pub(super) const SEND_FUEL: u64 = 25_000;
 
-/// The maximum number of objects in a chain of calls.
 pub(super) const CHAIN_MAX: usize = 8;
 
 /// The kind of refusal for a chain of nested calls that is too long.
@@ -47,7 +40,6 @@ const TOO_DEEP: &str = "too_deep";
 /// because the nested call copies and checks them all.
 pub(super) const CHANGE_FUEL: u64 = 400;
 
-/// The maximum number of scheduled calls that wait at one object.
 pub(super) const SCHEDULED_MAX: u32 = 10_000;
 
 /// The possible first bytes of a CBOR array with 0 to 22 items, which is what `Call::then` accepts
@@ -68,8 +60,6 @@ impl Call {
             .ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
     }
 
-    /// Returns the called object's balance and its counts of messages and calls, including this
-    /// call's uncommitted changes.
     pub(super) fn counters(&self) -> Counters {
         self.counters_of(&self.context.object)
     }
@@ -78,8 +68,6 @@ impl Call {
         self.get(&counters_key(object)).and_then(decode).unwrap_or_default()
     }
 
-    /// Applies `change` to an object's balance and counters, and returns the closure's result. The
-    /// change is committed only if this call succeeds.
     pub(super) fn count<T>(
         &mut self,
         object: Address,
@@ -107,7 +95,6 @@ impl Call {
         Ok(self.counters().balance)
     }
 
-    /// Returns how many more bytes the object can store, after the operation's changes so far.
     pub(super) fn storage_left(&mut self) -> Result<u64, Failure> {
         let (object, storage) = (self.context.object, self.objects()?.storage());
         let requests = u64::try_from(self.requests.len()).unwrap_or(u64::MAX);
@@ -121,7 +108,6 @@ impl Call {
         Ok(storage.capacity(&object, quota).saturating_sub(used))
     }
 
-    /// Returns the fuel for going through the operation's changes so far.
     fn changes_fuel(&self) -> u64 {
         CHANGE_FUEL.saturating_mul(u64::try_from(self.changes.len()).unwrap_or(u64::MAX))
     }
@@ -146,7 +132,6 @@ impl Call {
         self.send(payee, amount, Content::Memo(Bounded::truncated(memo)))
     }
 
-    /// Sends a message without money to an object of any shard.
     pub(super) fn message(
         &mut self,
         to: Address,
@@ -185,7 +170,6 @@ impl Call {
         };
         // Replies, and messages without money, have no fee.
         self.debit(amount, credit.fee(self.context.fee))?;
-        // A reply has no memo, so this is `Some` exactly for a message that will get a reply.
         let memo = credit.memo().filter(|_| payee.is_object());
         if let Some(memo) = memo {
             // Keep the memo of a plain payment, which the program gets if the money comes back.
@@ -195,9 +179,8 @@ impl Call {
                 &Pending { to: payee, behalf: self.context.behalf, memo, ..Pending::default() },
             );
         }
-        // Remember the payee and the pending message's number, for `then` and `declare_gas`.
         self.latest = Some((payee, memo.map(|_| seq)));
-        self.notes.sent.push(credit);
+        self.outputs.sent.push(credit);
         Ok(())
     }
 
@@ -208,7 +191,6 @@ impl Call {
         self.debit(amount, Amount::ZERO).map(|()| self.refund = amount)
     }
 
-    /// Subtracts `amount` and `fee` from the object's balance. Fails if the balance is too low.
     fn debit(&mut self, amount: Amount, fee: Amount) -> Result<(), Failure> {
         self.count(self.context.object, |Counters { balance, .. }| {
             let short = || {
@@ -223,8 +205,6 @@ impl Call {
         })
     }
 
-    /// Records that the object's message `number` awaits a reply, and counts the message as
-    /// pending.
     fn add_pending(&mut self, number: Seq, pending: &Pending) {
         self.count(self.context.object, |counters| {
             counters.pending = counters.pending.saturating_add(1)
@@ -233,8 +213,6 @@ impl Call {
             .insert(pending::key(&self.context.object, number), Some(pending.to_bytes().into()));
     }
 
-    /// Sets how much gas goes with the message that this call has just sent. The message must carry
-    /// no money.
     pub(super) fn declare_gas(&mut self, gas: u64) -> Result<(), Failure> {
         self.begin_effect(READ_FUEL, 0)?;
         if !DECLARED_GAS.contains(&gas) {
@@ -247,10 +225,9 @@ impl Call {
         let is_latest = |sent: &&mut Credit| {
             sent.payer == object && Some(sent.seq) == latest && !sent.has_money()
         };
-        match self.notes.sent.last_mut().filter(is_latest).map(|sent| &mut sent.content) {
+        match self.outputs.sent.last_mut().filter(is_latest).map(|sent| &mut sent.content) {
             Some(content @ Content::Memo(_)) => {
                 if let Content::Memo(memo) = std::mem::take(content) {
-                    // `Declared` is the same method call with its gas attached.
                     *content = Content::Declared(gas, memo);
                 }
                 Ok(())
@@ -291,7 +268,7 @@ impl Call {
             self.latest.take().ok_or_else(|| bad("`then` must follow a payment or message"))?;
         let then = Some((method, arguments));
         if let Some(number) = number {
-            self.notes.awaited.push((object, number, gas));
+            self.outputs.awaited.push((object, number, gas));
             let key = pending::key(&object, number);
             let pending =
                 Pending { then, gas, ..self.get(&key).and_then(decode).unwrap_or_default() };
@@ -301,7 +278,7 @@ impl Call {
         // No message is pending, so make up one that already has its reply, and queue that reply.
         let (seq, call) =
             self.count(object, |counters| (counters.next_message(), counters.next_call()));
-        self.notes.awaited.push((object, seq, gas));
+        self.outputs.awaited.push((object, seq, gas));
         let (payment, content) = (
             PaymentId::of_message(&object, seq).reply(),
             Content::Answer(Bounded::truncated(vec![NULL])),
@@ -354,7 +331,6 @@ impl Call {
         Ok(call)
     }
 
-    /// Cancels a scheduled call, if it still waits.
     pub(super) fn cancel(&mut self, call: u64) -> Result<(), Failure> {
         self.begin_effect(WRITE_FUEL.saturating_mul(2), 0)?;
         self.requests.push((self.context.object, Request::Cancel(call)));
@@ -413,8 +389,7 @@ impl Call {
         }))
     }
 
-    /// Returns the address on whose behalf a nested call runs. A sponsor limits the gas per second
-    /// (the *rate*) of its callers, and this address determines whose rate is used.
+    /// Returns the address on whose behalf a nested call runs, and so whose gas rate it uses.
     ///
     /// Objects whose gas is paid by the same sponsor form one application. A call within an
     /// application still runs on behalf of the original caller. A call into another application
@@ -432,10 +407,6 @@ impl Call {
         }
     }
 
-    /// Runs a nested call through `enter`, and merges its fuel and effects into this call.
-    ///
-    /// # Errors
-    /// As for [`Call::invoke`].
     pub(super) fn run_nested(
         &mut self,
         nested: NestedCall,
@@ -458,17 +429,14 @@ impl Call {
             Context { object, caller, behalf, seed, amount: Amount::ZERO, ..self.context };
         let inner =
             Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel) };
-        let Called { outcome, changes, reads, fuel, bill, mut notes, requests, .. } =
+        let Called { outcome, changes, reads, fuel, bill, mut outputs, requests, .. } =
             enter(self.objects()?, inner);
         // List a successful nested call before the calls that it has made itself.
-        notes.calls.splice(0..0, outcome.is_ok().then_some(nested));
+        outputs.calls.splice(0..0, outcome.is_ok().then_some(nested));
         self.reads.extend(reads);
-        // The bill itemises what the fuel was spent on.
         self.bill.include(&bill);
         self.fuel = std::mem::take(&mut self.fuel).checked_sub(fuel).ok_or_else(out_of_fuel)?;
-        // Take over the nested call's events, log lines and payments. This fails if the events
-        // become too long.
-        self.add_notes(notes)?;
+        self.add_outputs(outputs)?;
         self.requests.extend(requests);
         if outcome.is_ok() {
             self.changes = changes;

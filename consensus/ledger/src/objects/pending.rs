@@ -1,9 +1,7 @@
-//! Tracks the *pending* messages of objects. A message is a payment to another object, or an
-//! asynchronous call of its method. Each message gets one reply, and is pending until the sender
-//! has handled that reply. `outbound.rs` adds pending messages, and `messages.rs` removes them.
+//! Tracks the [`Pending`] [messages](smt_types::credit) of objects.
 //!
-//! Each message has a *row*, a key-value pair in the objects' state. Its key consists of the
-//! all-zero address, the letter `m`, the sending object and the message's number.
+//! The key of a message's row consists of the all-zero address, the letter `m`, the sending object
+//! and the message's number.
 //!
 //! When a message is sent, its sender's storage quota is charged for all the space that the reply
 //! will need. So a reply never has to be refused for lack of space.
@@ -21,7 +19,7 @@ const RESERVED_BYTES: usize = MAX_CREDIT_BYTES + 256;
 /// The bytes of the row that puts the reply into the object's queue.
 const QUEUED_BYTES: usize = 144;
 
-/// A message whose reply has not run yet.
+/// A *pending* message: one whose reply has not run yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Pending {
     /// The address to which the message was sent.
@@ -56,7 +54,6 @@ pub(super) fn get(states: &States, object: &Address, number: Seq) -> Option<Pend
     states.get(&key(object, number)).and_then(decode)
 }
 
-/// Returns an object's pending messages with their numbers, oldest first.
 pub(super) fn all<'a>(
     states: &'a States,
     object: &Address,
@@ -76,8 +73,7 @@ pub(super) fn answered_by(states: &States, reply: &Credit) -> Option<Pending> {
 }
 
 /// Returns the sender of a pending message, and the bytes that the message takes from the sender's
-/// quota. `full` and `value` are the key and value of a row, and the result is `None` for any other
-/// kind of row. The cost does not change when the reply arrives or fails.
+/// quota. The cost does not change when the reply arrives or fails.
 pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
     let object = Address(*full.get(32..)?.strip_prefix(b"m")?.first_chunk()?);
     let Pending { memo, then, .. } = decode(value)?;

@@ -1,9 +1,8 @@
 //! Keeps the objects' state at one cut, so that a node can serve it for state sync
 //! (`snapshot/serve.rs`).
 //!
-//! That state is a map of *rows* (key-value pairs), and the *object trie* is the Merkle trie over
-//! their hashes. State sync sends the trie in chunks of consecutive leaves, each chunk together
-//! with its rows.
+//! State sync sends the object trie in chunks of consecutive leaves, each chunk together with its
+//! rows.
 //!
 //! The trie is ordered by the hashes of the keys and the map by the keys themselves, so finding a
 //! chunk's rows needs an index. A permanent index would cost every replica 100 bytes per row, so
@@ -17,23 +16,19 @@ use std::sync::{Arc, LazyLock};
 /// Clones share both the rows and the index.
 #[derive(Clone, Debug)]
 pub(crate) struct Pinned {
-    /// The version of the object trie that commits to these rows.
     pub(super) version: u64,
     index: Arc<LazyLock<Index, Box<dyn FnOnce() -> Index + Send>>>,
 }
 
-/// The rows of a cut, with their keys in trie order.
 #[derive(Debug)]
 struct Index {
     states: States,
     /// Each row's key in the trie and its key in the map, sorted by the former.
     keys: Vec<(Key, Box<[u8]>)>,
-    /// The total size of all keys and values.
     bytes: usize,
 }
 
 impl Index {
-    /// Hashes the key of each row, and sorts the keys by that hash.
     fn new(states: States) -> Index {
         let (mut keys, mut bytes) = (Vec::with_capacity(states.len()), 0usize);
         for (key, value) in states.iter() {
@@ -52,7 +47,6 @@ impl Pinned {
         Pinned { version, index: Arc::new(LazyLock::new(Box::new(move || Index::new(states)))) }
     }
 
-    /// Returns the total size of all keys and values in bytes. Builds the index if necessary.
     pub(crate) fn bytes(&self) -> usize {
         self.index.bytes
     }

@@ -1,8 +1,7 @@
-//! The price of storage, and the memos of the payments that buy storage or gas. Clients use this
-//! file to build such a payment, and the registry uses it to process one.
+//! The price of storage, and the memos of the payments that buy storage or gas.
 //!
-//! Storage is bought with a *deposit*, which is paid back when the storage is released. The
-//! *holder* is the key or object that gets the storage or gas.
+//! Storage is bought with a [deposit](super::Quota::deposit), which is paid back when the storage
+//! is released.
 //!
 //! A memo for storage names the size that the quota should have afterwards, not the number of units
 //! to add. So if the same purchase is paid twice, the second payment buys nothing and is returned.
@@ -27,8 +26,6 @@ pub(super) fn purchase(
 ) -> Option<(u32, Amount)> {
     let (mut count, mut left) = (0u32, amount.0);
     for step in 0..STEPS {
-        // `end` is the first unit of the next price step, and `offered` is the number of unsold
-        // units before it.
         let end = step.checked_add(1)?.checked_mul(prices.units_max.into())?.div_ceil(STEPS);
         let offered = u32::try_from(end).ok()?.saturating_sub(in_use.checked_add(count)?);
         let Some(price) = prices.unit_price.0.checked_mul(1 << step) else { break };
@@ -69,7 +66,6 @@ pub fn gas_memo(holder: &Address) -> String {
     format!("{} gas", funding_memo(holder, None))
 }
 
-/// What a payment to the registry buys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Goods {
     /// Storage, up to a quota of this many units, or for the whole amount if `None`.
@@ -77,7 +73,7 @@ pub(super) enum Goods {
     Gas,
 }
 
-/// Parses a memo that buys storage or gas, and returns the holder and what is bought for it.
+/// Returns the holder that a memo names, and what it buys.
 ///
 /// The memo's address lacks its network prefix, so its checksum is accepted if it matches any known
 /// prefix. The plain memos `storage` and `gas` buy for the payer, so that a program need not format

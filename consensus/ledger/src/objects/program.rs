@@ -1,5 +1,4 @@
-//! The `Program` trait, through which the ledger calls the code of an object, and `Call::run`,
-//! which wraps each such call with the steps that all programs share.
+//! The [`Program`] trait, through which the ledger calls the code of an object.
 
 use super::bill::Expense;
 use super::call::{CALL_FUEL, Call, Called, MAX_FUEL};

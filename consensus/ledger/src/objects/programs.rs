@@ -1,9 +1,5 @@
 //! Keeps the compiled module of every program that is published in a shard's registry, so that no
-//! call has to compile. The live state (`live.rs`) adds and removes modules as the registry
-//! changes.
-//!
-//! `Call::spend` and `Call::pay` both charge fuel. Their last argument is a number of copied bytes
-//! to charge for as well.
+//! call has to compile.
 
 use super::bill::Expense;
 use super::call::Call;
@@ -18,8 +14,8 @@ use std::sync::Arc;
 const PUBLISH_FUEL: u64 = 1_600_000;
 const PUBLISH_BYTE_FUEL: u64 = 100;
 
-/// The compiled modules by hash. A clone is cheap and is not affected by later changes. A module is
-/// freed when the last clone that has it is dropped.
+/// A clone is cheap and is not affected by later changes. A module is freed when the last clone
+/// that has it is dropped.
 #[derive(Clone, Debug)]
 pub(crate) struct Programs {
     /// The network's rules. A release may accept more modules under higher rules.
@@ -38,9 +34,6 @@ impl Programs {
 
     /// Charges the fuel of publishing a module, and checks that it compiles and starts. The
     /// compiled module is discarded, because the call can still fail.
-    ///
-    /// # Errors
-    /// Fails if the fuel runs out, or with `bad_module`.
     pub(super) fn check(&self, call: &mut Call, bytes: &[u8]) -> Result<(), Failure> {
         let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
         call.spend(
@@ -53,7 +46,6 @@ impl Programs {
         Ok(module.try_start()?)
     }
 
-    /// Compiles a module whose hash is `program`, and keeps it.
     pub(super) fn insert(&mut self, program: Digest, bytes: &[u8]) -> Result<(), Failure> {
         self.compiled.insert(program, Arc::new(Module::new(bytes)?));
         Ok(())

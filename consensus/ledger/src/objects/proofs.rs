@@ -2,16 +2,16 @@
 //! hash, and Groth16 verification over the curve BN254.
 //!
 //! Both charge their fuel before they do any work. Both refuse numbers that are not below the
-//! field's modulus. Without that check, a nullifier (the value that marks a private note as spent)
-//! would have several encodings, and a program would let the note be spent once with each.
+//! field's modulus. Without that check, a nullifier would have several encodings, and a program
+//! would let a private note be spent once with each.
 //!
 //! The fuel for a verification always includes checking the verifying key. Caching keys could not
 //! lower that price, because an attacker could use a new key each time. Public inputs are priced by
 //! their set bits, because each set bit takes one addition of curve points.
 
 // The ledger and the SDK share `groth16.rs`. That file lives in the SDK, because the SDK is copied
-// into developers' projects. All replicas must reach the same verdicts, so a change of its
-// behaviour is a change of the protocol.
+// into developers' projects. All replicas must get the same results, so a change of its behaviour
+// is a change of the protocol.
 #[path = "../../../../sdk/object/src/zk/groth16.rs"]
 #[allow(dead_code, unreachable_pub, reason = "the SDK exports it")]
 #[expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
@@ -30,20 +30,17 @@ use std::cell::Cell;
 /// there are inputs.
 pub(super) const POSEIDON_FUEL: u64 = 6_000;
 
-/// The fuel cost of a verification, of each public input, and of each bit that is set in an input.
 pub(super) const PROOF_FUEL: u64 = 1_500_000;
 pub(super) const INPUT_FUEL: u64 = 1_000;
 pub(super) const INPUT_BIT_FUEL: u64 = 200;
 
 thread_local! {
-    /// A cache of the last valid verifying key, with its bytes. It affects neither verdicts nor
+    /// A cache of the last valid verifying key, with its bytes. It affects neither results nor
     /// fuel, because every call pays for preparing the key, even if it is cached.
     static LAST_KEY: Cell<Option<(Vec<u8>, PreparedKey)>> = const { Cell::new(None) };
 }
 
 impl Call {
-    /// Charges the fuel for hashing 1 to 12 field elements, and returns their Poseidon hash as
-    /// circomlib computes it.
     pub(super) fn poseidon(&mut self, inputs: &[[u8; 32]]) -> Result<Field, Failure> {
         let width = (inputs.len().min(MAX_INPUTS) as u64).saturating_add(1);
         self.spend(Expense::Proof, POSEIDON_FUEL.saturating_mul(width), size_of_val(inputs))?;
@@ -65,7 +62,6 @@ impl Call {
         inputs: &[[u8; 32]],
     ) -> Result<bool, Failure> {
         let bits: u64 = inputs.as_flattened().iter().map(|byte| u64::from(byte.count_ones())).sum();
-        // `spend` and `pay` each charge a price, plus the fuel for copying the given bytes.
         self.spend(Expense::Proof, PROOF_FUEL, key.len().saturating_add(proof.len()))?;
         self.pay(INPUT_FUEL.saturating_mul(inputs.len() as u64), size_of_val(inputs))?;
         self.pay(INPUT_BIT_FUEL.saturating_mul(bits), 0)?;
@@ -74,8 +70,6 @@ impl Call {
     }
 }
 
-/// Returns whether a Groth16 proof is valid, or an error text if the verifying key is unusable.
-/// Parsing and preparing the key is skipped if this thread used the same key last time.
 fn verify(key: &[u8], proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
     let (bytes, prepared) = match LAST_KEY.take().filter(|(bytes, _)| bytes == key) {
         Some(last) => last,
@@ -86,7 +80,6 @@ fn verify(key: &[u8], proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
     verdict
 }
 
-/// Decodes field elements. Fails at the first number that is not below the field's modulus.
 fn elements(inputs: &[[u8; 32]]) -> Result<Vec<Field>, Failure> {
     let refusal =
         |index| refuse("bad_element", format!("input {index} is not below the modulus of BN254"));

@@ -1,6 +1,4 @@
-//! Decides who pays for the storage of a program. The registry (`registry.rs`) calls these
-//! functions, and they read and write its state. A program is stored there in numbered *parts*,
-//! under the address of its uploader.
+//! Decides who pays for the storage of a program.
 //!
 //! The *publisher*, the key that has uploaded a program, pays for it. That also covers the
 //! publisher's own objects. Every other object that uses the program pays for all of it again, from
@@ -19,7 +17,6 @@ use smt_types::operation::Failure;
 use smt_types::{Address, Canonical, Digest};
 
 impl Call {
-    /// Reads the record of a program, if it is published. `self` must be a call of the registry.
     pub(super) fn published(&mut self, program: &Digest) -> Result<Option<Published>, Failure> {
         Ok(self.read(&program_key(program))?.and_then(|bytes| decode(&bytes)))
     }
@@ -89,7 +86,6 @@ impl Call {
         for number in 0..PARTS_MAX {
             self.write(&part_key(program, &caller, number), None)?;
         }
-        // The call has changed nothing, so there was nothing to remove.
         if self.changes.is_empty() {
             return Err(refuse(
                 "unknown_program",

@@ -1,9 +1,7 @@
 //! Stores each object's balance and its queue of waiting calls, and decides which call runs next.
-//! `scheduled.rs` and `messages.rs` run the calls.
 //!
-//! An object's *queue* holds its scheduled calls, and the messages and replies that it has
-//! received. A *message* is a payment to an object, or an asynchronous call by another object. A
-//! message from an object is *pending* until its sender has handled the reply.
+//! An object's queue holds its scheduled calls, and the [messages and replies](smt_types::credit)
+//! that it has received.
 //!
 //! A message or reply takes three steps:
 //!
@@ -11,28 +9,25 @@
 //! 2. A `Deliver` item in the log moves it into its object's queue.
 //! 3. A `Due` item runs it, once it is the first call of that queue.
 //!
-//! Objects take *turns* at running their calls, so no object waits for another object's whole
-//! queue.
+//! Objects take turns at running their calls, so no object waits for another object's whole queue.
 //!
 //! # Waiting for gas
 //! On a network with prices, a scheduled call also waits until it can be paid for. The payer is the
-//! object's *sponsor*, which is the object itself or one that created it. The sponsor's *rate*
-//! limits the gas per second. That rate depends on the [`Role`] (owner, member or guest) of the
-//! address on whose behalf the call was scheduled.
+//! object's [sponsor](super::gas::sponsor), whose rate limits the gas per second. That rate depends
+//! on the [`Role`] (owner, member or guest) of the address on whose behalf the call was scheduled.
 //!
 //! A call that waits for gas must not block other calls. So a queue has four *tracks*: one for
 //! messages and replies, and one for each role. Each track is ordered by time. Among the first
 //! calls of the four tracks, the call that is ready soonest runs next. An object *sleeps* while
-//! some of its calls wait for its sponsor to get more gas, which is called a *refill*.
+//! some of its calls wait for a refill of its sponsor's gas.
 //!
 //! # Restarts
-//! In this file, a *restart* continues a stopped network from a new genesis (`stopped.rs`). The new
-//! network inherits the waiting calls, and its first log entry adjusts their times.
+//! A network that continues a stopped one (`stopped.rs`) inherits the waiting calls, and its first
+//! log entry adjusts their times.
 //!
 //! # Rows
-//! All of this is stored as *rows* (key-value pairs) in the same map as the objects' states, under
-//! the all-zero address, which no object has. Each key is the concatenation of the listed parts.
-//! Numbers in keys are big endian, and times are in microseconds.
+//! All of this is stored in the [ledger's own rows](super::state::ledger_key). Numbers in keys are
+//! big endian, and times are in microseconds.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -93,14 +88,11 @@ pub(super) struct Counters {
     /// The money that the object's program has received and not spent. The object's account holds
     /// at least as much.
     pub(super) balance: Amount,
-    /// The number of payments and messages that the object has sent.
     pub(super) sent: u64,
     /// The number of calls that have entered the object's queue, plus the objects that it has
     /// created.
     calls: u64,
-    /// The number of scheduled calls in the object's queue.
     pub(super) scheduled: u32,
-    /// The number of the object's messages whose replies have not run.
     pub(super) pending: u32,
 }
 
@@ -136,10 +128,8 @@ pub(super) struct Head {
     pub(super) behalf: Address,
 }
 
-/// The size of an encoded [`Head`], with which each encoded `Queued` begins.
 const HEAD_BYTES: usize = 8 + 8 + 1 + 32;
 
-/// Returns the track of the calls that are scheduled for a role.
 fn track_of(role: Role) -> u8 {
     match role {
         Role::Owner => 1,
@@ -148,14 +138,12 @@ fn track_of(role: Role) -> u8 {
     }
 }
 
-/// A call in an object's queue.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) struct Queued {
     pub(super) head: Head,
     pub(super) source: Source,
 }
 
-/// Where a scheduled call is in its queue, and its method.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
 struct Place {
     time_us: u64,
@@ -163,7 +151,6 @@ struct Place {
     method: u32,
 }
 
-/// The time of an object's next turn, and whether it sleeps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Turn {
     /// The time of the turn, and the call that runs then.
@@ -173,7 +160,6 @@ pub(super) struct Turn {
 }
 
 impl Queued {
-    /// Creates the queued call for a message or reply.
     pub(super) fn arrival(time_us: u64, call: u64, source: Source) -> Queued {
         Queued { head: Head { time_us, call, ..Head::default() }, source }
     }
@@ -182,7 +168,6 @@ impl Queued {
         queued_key(object, self.head.track, self.head.time_us, self.head.call)
     }
 
-    /// Returns the call's row in the index of scheduled calls, or `None` for a message or reply.
     fn place(&self) -> Option<Place> {
         let Source::Schedule { method, .. } = self.source else { return None };
         Some(Place { time_us: self.head.time_us, track: self.head.track, method })
@@ -210,24 +195,24 @@ pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
     (other > 0).then_some((object, Usage { other, ..Usage::default() }))
 }
 
-/// Why a call is in a queue.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) enum Source {
-    /// A message has arrived.
     Message(Credit),
-    /// The reply to the object's message with this number has arrived.
     Reply(Seq),
     /// The object has scheduled the call. `every_us` is its period, or 0 if it runs once.
     /// `failures` counts its consecutive failures.
-    Schedule { method: u32, arguments: Vec<u8>, every_us: u64, failures: u32 },
+    Schedule {
+        method: u32,
+        arguments: Vec<u8>,
+        every_us: u64,
+        failures: u32,
+    },
 }
 
 /// What a program wants done to its queue, if its operation succeeds.
 #[derive(Clone, Debug)]
 pub(super) enum Request {
-    /// Adds a scheduled call, or a reply that is available immediately.
     Schedule(Box<Queued>),
-    /// Removes the scheduled call with this number.
     Cancel(u64),
     /// Ends the back-off of the object's failing call, because the object is getting a new program.
     Retry,
@@ -268,7 +253,6 @@ fn scheduled_key(object: &Address, call: u64) -> Bytes {
     ledger_key(b's', &[&object.0, &call.to_be_bytes()])
 }
 
-/// Returns the key of a queued message in the index of messages by age.
 fn waiting_key(object: &Address, time_us: u64, call: u64) -> Bytes {
     ledger_key(b'w', &[&time_us.to_be_bytes(), &object.0, &call.to_be_bytes()])
 }
@@ -281,7 +265,6 @@ fn arrival_key(epoch: Epoch, number: u64) -> Bytes {
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Arrival {
     epoch: Epoch,
-    /// The index of the credit among the arrivals of its cut.
     number: u64,
     time_us: u64,
     credit: Credit,
@@ -300,7 +283,6 @@ pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Change
     credits.iter().zip(0..).map(row).collect()
 }
 
-/// Returns the key of the row with the time at which the network stopped before a restart.
 pub(super) fn paused_key() -> Bytes {
     ledger_key(b'j', &[])
 }
@@ -311,7 +293,6 @@ pub(super) fn paused_us(states: &States) -> Option<u64> {
     decode(states.get(&paused_key())?)
 }
 
-/// Returns all calls in all queues, each with its object.
 fn all_queued(states: &States) -> Vec<(Address, Queued)> {
     let prefix = ledger_key(b'q', &[]);
     let object = |key: &[u8]| key.get(prefix.len()..)?.first_chunk().copied().map(Address);
@@ -341,7 +322,6 @@ pub(super) fn take_waiting(states: &mut States) -> Vec<Credit> {
     waiting
 }
 
-/// Returns the number of arrivals that wait for delivery. Cost: it reads all their keys.
 pub(super) fn arrival_count(states: &States) -> usize {
     states.with_prefix(ledger_key(b'a', &[])).count()
 }
@@ -353,24 +333,19 @@ pub(super) fn receivers(states: &States) -> impl Iterator<Item = Address> {
     arrived.map(|arrival| arrival.credit.payee).chain(messages(states).map(|(_, object, _)| object))
 }
 
-/// Returns the messages in all queues, oldest first, each as its time, its receiver and its call
-/// number.
 pub(super) fn messages(states: &States) -> impl Iterator<Item = (u64, Address, u64)> {
     rows(states, ledger_key(b'w', &[]))
 }
 
-/// Returns the queued messages that have expired at `now_us`, oldest first.
 fn expired(states: &States, now_us: u64) -> impl Iterator<Item = (u64, Address, u64)> {
     messages(states)
         .take_while(move |(time_us, _, _)| time_us.saturating_add(MESSAGE_LIFETIME_US) <= now_us)
 }
 
-/// Decodes the values of the rows whose keys begin with `prefix`, in key order.
 fn rows<T: Canonical>(states: &States, prefix: Bytes) -> impl Iterator<Item = T> {
     states.with_prefix(prefix).filter_map(|(_, value)| decode(value))
 }
 
-/// Reads the whole queued call to which `head` belongs.
 pub(super) fn queued(states: &States, object: &Address, head: &Head) -> Option<Queued> {
     decode(states.get(&queued_key(object, head.track, head.time_us, head.call))?)
 }
@@ -389,7 +364,6 @@ fn calls_from<'a>(
     rows.filter_map(|(_, queued)| decode(queued.first_chunk::<HEAD_BYTES>()?))
 }
 
-/// Returns the first call of each track of an object's queue.
 pub(super) fn heads<'a>(states: &'a States, object: &'a Address) -> impl Iterator<Item = Head> {
     let first = calls_from(states, object, 0).next();
     std::iter::successors(first, |head| {
@@ -397,16 +371,12 @@ pub(super) fn heads<'a>(states: &'a States, object: &'a Address) -> impl Iterato
     })
 }
 
-/// Returns the gas balance and rate (the `Purse`) that pay for a scheduled call. Returns `None` for
-/// a call on track 0, which never waits for gas.
 pub(super) fn purse(
     registry: &Address,
     states: &States,
     object: &Address,
     head: &Head,
 ) -> Option<Purse> {
-    // `for_follow_up` lets the call overdraw the rate further than a new operation may, so that a
-    // flood of operations cannot starve it.
     (head.track > 0).then(|| Purse::of(registry, states, object, &head.behalf).for_follow_up())
 }
 
@@ -427,8 +397,6 @@ pub(super) fn ready_us(
     }
 }
 
-/// Returns whether a call is on the wrong track, because the role of the address on whose behalf it
-/// runs has changed since it was queued.
 pub(super) fn is_misplaced(head: &Head, purse: &Purse) -> bool {
     head.track != track_of(purse.role)
 }
@@ -466,7 +434,6 @@ pub(super) fn turn(states: &States, object: &Address) -> Turn {
     size::value(states.get(&ledger_key(b'o', &[&object.0])))
 }
 
-/// Returns the objects with scheduled calls that wait for a refill of `sponsor`.
 pub(super) fn sleepers<'a>(
     states: &'a States,
     sponsor: &Address,
@@ -487,22 +454,18 @@ pub(super) fn scheduled(states: &States, object: &Address) -> impl Iterator<Item
         .filter_map(|(_, call)| decode(states.get(&scheduled_row(states, object, call)?)?))
 }
 
-/// Looks up a scheduled call by its number.
 fn place(states: &States, object: &Address, call: u64) -> Option<Place> {
     decode(states.get(&scheduled_key(object, call))?)
 }
 
-/// Returns the key of a scheduled call in its queue.
 fn scheduled_row(states: &States, object: &Address, call: u64) -> Option<Bytes> {
     place(states, object, call).map(|place| queued_key(object, place.track, place.time_us, call))
 }
 
-/// Returns the time of a scheduled call's next run, or `None` if there is no such call.
 pub(super) fn scheduled_us(states: &States, object: &Address, call: u64) -> Option<u64> {
     place(states, object, call).map(|place| place.time_us)
 }
 
-/// Returns the methods of an object's scheduled calls.
 pub(super) fn scheduled_methods(states: &States, object: &Address) -> Vec<u32> {
     rows::<Place>(states, ledger_key(b's', &[&object.0])).map(|place| place.method).collect()
 }
@@ -511,12 +474,10 @@ pub(super) fn counters(states: &States, object: &Address) -> Counters {
     states.get(&counters_key(object)).and_then(decode).unwrap_or_default()
 }
 
-/// Returns the time of the newest entry.
 pub(super) fn time_us(states: &States) -> u64 {
     states.get(&ledger_key(TIME_KEY, &[])).and_then(decode).unwrap_or(0)
 }
 
-/// Returns what was left of the shard's budget after the newest log entry.
 pub(super) fn budget(states: &States) -> Budget {
     states.get(&ledger_key(b'f', &[])).and_then(decode).unwrap_or_default()
 }

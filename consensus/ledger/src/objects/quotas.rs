@@ -1,8 +1,5 @@
-//! Read access to storage quotas for the rest of the node, and the audit of their accounting.
-//!
-//! A *holder* is a key or an object. Its *quota* is the storage that was bought for it, and its
-//! *usage* is the number of bytes charged for its *rows*, the key-value pairs that it has in the
-//! state. Storage is bought with a refundable *deposit*, which the registry holds.
+//! Read access to the storage [`Quota`]s and [`Usage`]s of
+//! [holders](smt_types::registry), and the audit of their accounting.
 
 use super::charges::charge;
 use super::gas::fraction_key;
@@ -87,9 +84,7 @@ impl LiveObjects {
         let (storage, nothing) = (self.storage(), States::new());
         let (mut tally, mut users) = (Tally::default(), BTreeMap::<Digest, Users>::new());
         for (key, value) in self.states.iter() {
-            // Add the row's cost to its holder's usage, which starts at zero in the empty state.
             tally.change(&nothing, None, charge(&storage, &key, value));
-            // If the row is an object's record, count that object as a user of its programs.
             for (program, bytes) in programs_used(&self.registry, &key, value) {
                 users.entry(program).or_default().count(bytes, 1);
             }
@@ -186,10 +181,9 @@ impl LiveObjects {
         })
     }
 
-    /// Returns the ledger's own bookkeeping rows of one kind. Their keys begin with the all-zero
-    /// address and the letter `kind`: `b` for usages, `c` for balances and counters, `g` for gas,
-    /// `h` for the index of owned objects, `p` for the counts of a program's objects, `q` for
-    /// queued calls, and `u` for quotas.
+    /// Returns the ledger's own rows with the letter `kind`: `b` for usages, `c` for balances and
+    /// counters, `g` for gas, `h` for the index of owned objects, `p` for the counts of a program's
+    /// objects, `q` for queued calls, and `u` for quotas.
     fn ledger_rows(&self, kind: u8) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
         self.states.with_prefix(full_key(&Address::default(), &[kind]))
     }

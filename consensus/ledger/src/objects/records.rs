@@ -1,12 +1,9 @@
-//! The layout of the registry's state. The registry is the built-in object that publishes programs
-//! and creates objects.
+//! The layout of the [registry](smt_types::registry)'s state.
 //!
 //! A program's module is too large for one operation, so it is uploaded and stored in numbered
-//! *parts*.
+//! parts.
 //!
-//! A *row* is a key with its value. Its *holder* is the key or object whose storage quota pays for
-//! it. A *full key* is a key with the address of its object in front. Each key in the table
-//! consists of a name, a zero byte and the other listed fields.
+//! Each key in the table consists of a name, a zero byte and the other listed fields.
 //!
 //! | key | value | holder |
 //! | --- | --- | --- |
@@ -27,7 +24,6 @@ use smt_types::{Address, Canonical, Digest};
 /// only half full.
 pub(super) const PARTS_MAX: u32 = 17;
 
-/// The prefix of the keys of all `Instance` records.
 const OBJECT: &[u8] = b"object\0";
 
 /// The record of a published program: its uploader, its number of parts and its length. The
@@ -40,7 +36,6 @@ pub(super) struct Published {
     pub(super) length: u64,
 }
 
-/// Builds a key of the registry's state from `name`, a zero byte and the fields in `rest`.
 pub(super) fn key(name: &str, rest: &[&[u8]]) -> Vec<u8> {
     [name.as_bytes(), &[0], &rest.concat()].concat()
 }
@@ -65,29 +60,22 @@ pub(crate) fn upgrade_key(registry: &Address, object: &[u8]) -> Vec<u8> {
     full_key(registry, &key("upgrade", &[object]))
 }
 
-/// Returns the full key of an object's [`Instance`].
 pub(crate) fn instance_key(registry: &Address, object: &Address) -> Vec<u8> {
     [&registry.0[..], OBJECT, &object.0].concat()
 }
 
-/// Returns the full key of the row that names the object whose upgrade has most recently advanced.
 pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
     full_key(registry, &key("turn", &[]))
 }
 
-/// Reads the registry's record of an object, which names its program and its owner.
 pub(crate) fn instance(registry: &Address, states: &States, object: &Address) -> Option<Instance> {
     states.get(instance_key(registry, object).as_slice()).and_then(decode)
 }
 
-/// Returns the prefix of the full keys of all published programs. In each key, the program's hash
-/// follows it.
 pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
     full_key(registry, &key("program", &[]))
 }
 
-/// Returns the WebAssembly module of a published program by joining its parts, or `None` if the
-/// program is not published.
 pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> Option<Vec<u8>> {
     let get = |key: Vec<u8>| states.get(full_key(registry, &key).as_slice());
     let published: Published = decode(get(program_key(program))?)?;
@@ -97,7 +85,6 @@ pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> O
     Some(parts?.concat())
 }
 
-/// Returns the first `limit` programs of which a key has uploaded parts, published or not.
 pub(super) fn uploads(
     registry: &Address,
     states: &States,
@@ -133,16 +120,12 @@ pub fn program_cost(length: usize) -> u64 {
         .fold(0, u64::saturating_add)
 }
 
-/// What a row of the registry is about.
 pub(super) enum Subject {
     Object(Address),
-    /// A program, or a part of one.
     Program,
     Other,
 }
 
-/// Classifies a key of the registry's state. When a restart of the network splits a shard, this
-/// decides which of the new shards get the row (`stopped.rs`).
 pub(super) fn subject(key: &[u8]) -> Subject {
     match (key.split(|byte| *byte == 0).next(), key.last_chunk()) {
         (Some(b"object" | b"upgrade"), Some(object)) => Subject::Object(Address(*object)),
@@ -186,8 +169,8 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
 }
 
 /// Returns the programs that a row refers to, which must not be deleted while the row exists. Each
-/// comes with the bytes that the row's object pays for it. `full` is the row's full key. The result
-/// is empty unless the row is an object's `Instance`.
+/// comes with the bytes that the row's object pays for it. The result is empty unless the row is an
+/// object's `Instance`.
 pub(super) fn programs_used(
     registry: &Address,
     full: &[u8],
@@ -209,7 +192,6 @@ pub(super) fn ownership_key(registry: &Address, full: &[u8], value: &[u8]) -> Op
     (owner.is_object() && heir.is_none()).then(|| ledger_key(b'h', &[&owner.0, object]))
 }
 
-/// Returns the objects that the object `owner` owns, and that have no heir yet.
 pub(super) fn owned<'a>(
     states: &'a States,
     owner: &Address,

@@ -1,12 +1,10 @@
-//! How the registry sells gas, moves it between holders, buys it back, and records an object's
-//! rates.
+//! How the registry sells [gas](smt_types::gas), moves it between holders, buys it back, and
+//! records an object's rates.
 //!
-//! A *holder* is a key or an object with a gas balance, and a *refill* adds gas to that balance. A
-//! *rate* limits how fast an object's members or guests may spend its gas. The money paid for all
-//! unspent gas is part of the registry's balance.
+//! The money paid for all unspent gas is part of the registry's balance.
 //!
 //! An object's scheduled calls wait while their gas cannot be paid. So a change that could make
-//! them affordable *wakes* the object, which makes the ledger check those calls again.
+//! them affordable wakes the object, which makes the ledger check those calls again.
 
 use super::call::{Call, WRITE_FUEL};
 use super::failure::refuse;
@@ -22,14 +20,12 @@ fn too_much() -> Failure {
 }
 
 impl Call {
-    /// Returns the holder of the gas that `address` uses. That is `address` itself, except that an
-    /// object created by another object normally uses the same gas as its creator. This also works
-    /// for an object that this operation has just created.
+    /// Returns the [sponsor](gas::sponsor) whose gas `address` uses. This also works for an object
+    /// that this operation has just created.
     pub(super) fn gas_holder(&self, address: &Address) -> Address {
         gas::sponsor_among(|object| self.instance(&self.context.registry, object), address).0
     }
 
-    /// Buys gas for `holder` with an amount that the caller has paid.
     pub(super) fn buy_gas(
         &mut self,
         prices: &Prices,
@@ -62,8 +58,6 @@ impl Call {
         self.refill(holder, gas)
     }
 
-    /// Adds `gas` to the balance that `recipient` uses (see `gas_holder`), and wakes the scheduled
-    /// calls that were waiting for gas.
     fn refill(&mut self, recipient: &Address, gas: u64) -> Result<(), Failure> {
         let holder = self.gas_holder(recipient);
         let row = self
@@ -99,13 +93,12 @@ impl Call {
         if price <= prices.fee {
             return Err(refuse("too_little", "the gas is not worth the fee of its payment"));
         }
-        // `kept` is the part of the balance that is reserved for the owner and the members.
         self.set_row(gas_key(holder), size::row(&Gas { balance: 0, kept: 0, ..row }))?;
         self.pay_out(prices, price, "gas: released")
     }
 
-    /// Sets the rates at which an object pays for its members and guests. If the object is
-    /// *sealed*, its owner has given up control over it for good, so the rates can only rise.
+    /// Sets the rates at which an object pays for its members and guests. The owner of a sealed
+    /// object has given up control over it for good, so its rates can only rise.
     pub(super) fn set_rates(
         &mut self,
         object: &Address,
@@ -131,8 +124,6 @@ impl Call {
         self.set_row(gas_key(object), size::row(&Gas { rates, ..row }))
     }
 
-    /// Returns the gas balance that the called object can use. Programs call this through a host
-    /// function.
     pub(super) fn gas_left(&mut self) -> Result<u64, Failure> {
         let key = gas_key(&self.gas_holder(&self.context.object));
         // Record the read, so that a watched getter runs again when the balance changes.
@@ -143,14 +134,12 @@ impl Call {
     /// Adds or removes a member of the called object. Adding an existing member again does not
     /// reset the gas that it has recently used.
     pub(super) fn name_member(&mut self, member: &Address, is_member: bool) -> Result<(), Failure> {
-        // Charge the fuel. This fails in a read-only call and during an upgrade.
         self.begin_effect(WRITE_FUEL, size_of::<Address>())?;
         let key = member_key(&self.context.object, member);
         if self.get(&key).is_some() != is_member {
-            // A member's row holds its `Debt`, the gas that it has recently used.
             self.changes.insert(key, is_member.then(|| Debt::default().to_bytes().into()));
             // The address's role has changed, so a call that was scheduled on its behalf may no
-            // longer have to wait for the guests' gas. Wake the object's queue.
+            // longer have to wait for the guests' gas.
             self.requests.push((self.context.object, Request::Wake(0)));
         }
         let holder = self.gas_holder(&self.context.object);

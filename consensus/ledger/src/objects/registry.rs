@@ -1,14 +1,9 @@
-//! The registry: the built-in program through which clients publish programs, and create and
-//! upgrade objects.
+//! The [registry](smt_types::registry): the built-in program through which clients publish
+//! programs, and create and upgrade objects.
 //!
 //! A module does not fit into one operation, so it is uploaded in parts, and is identified by its
 //! hash. `registry.json` describes the methods, and `records.rs` the state. On a network with
 //! prices, a payment to the registry buys storage (`deposits.rs`) or gas (`refills.rs`).
-//!
-//! An object is *sealed* once its owner has given up the rights to upgrade it, to remove it, and to
-//! release its storage and gas. A *holder* is a key or an object that has a storage quota or a gas
-//! balance. To *release* storage or gas is to return it for the money that was paid. A program's
-//! *description* lists its state fields and methods.
 
 use super::bill::Expense;
 use super::built_in::{answer, read};
@@ -31,18 +26,15 @@ use smt_types::operation::{Failure, Outcome};
 pub use smt_types::registry::RegistryMethod;
 use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress, hash};
 
-/// The fuel for checking an upgrade: per byte of the two versions' descriptions, and per scheduled
-/// call of the object.
 const COMPARE_FUEL: usize = 64;
 const SCHEDULED_FUEL: usize = 200;
 
 /// The fuel limit of a call of the registry. Publishing the longest module takes up to 57 million.
 pub const MAX_REGISTRY_FUEL: u64 = 60_000_000;
 
-/// The id of the method that handles payments to the registry.
+/// The id of the method that handles payments.
 const FUND: u32 = 11;
 
-/// The registry's program.
 #[derive(Debug)]
 pub(crate) struct Registry {
     pub(crate) shard: ShardAddress,
@@ -50,7 +42,6 @@ pub(crate) struct Registry {
     pub(crate) programs: Programs,
 }
 
-/// Decodes a CBOR value that must be a string of 32 bytes.
 fn decode_bytes32(value: Value) -> Option<[u8; 32]> {
     value.into_bytes().ok()?.try_into().ok()
 }
@@ -66,8 +57,6 @@ impl Registry {
         Changes::from([(place.into(), Some(Published::default().to_bytes().into()))])
     }
 
-    /// Stores part `number` of a module under the caller's address, for a later `publish`. Does
-    /// nothing if the program is already published.
     fn upload(call: &mut Call, program: Digest, number: u32, part: &[u8]) -> Outcome {
         if number >= PARTS_MAX || part.is_empty() || part.len() > PART_BYTES {
             return Err(refuse(
@@ -112,8 +101,6 @@ impl Registry {
         answer(&())
     }
 
-    /// Runs the constructor `init`, if the program has one, of an object that has just been
-    /// recorded, and returns the object's address as the answer.
     fn start(
         &self,
         call: &mut Call,
@@ -123,16 +110,12 @@ impl Registry {
     ) -> Outcome {
         let has_init =
             self.programs.get(program).is_some_and(|module| module.description.init().is_some());
-        // With prices, this also moves the storage that the object needs from the caller's quota.
         call.initialise(&self.storage, object, has_init, arguments)?;
         answer(&Value::Bytes(object.0.to_vec()))
     }
 
-    /// Creates a *founded* object, which is sealed and has no owner. Its address depends only on
-    /// the shard, the program, the arguments and `guests`, the gas per second that the object pays
-    /// for its guests.
+    /// Creates a [founded](super::founded_address) object.
     fn found(&self, call: &mut Call, program: Digest, arguments: &[u8], guests: u64) -> Outcome {
-        // Charge fuel for the bytes of the arguments, which are hashed into the address.
         call.pay(0, arguments.len())?;
         let object = founded_address(self.shard, &program, arguments, guests);
         call.add_founded(object, program)?;
@@ -154,14 +137,11 @@ impl Registry {
         answer(&(self.storage.capacity(holder, quota), price.unwrap_or_default().0))
     }
 
-    /// Reads the record of an object. Fails if the object does not exist, has been removed, or is
-    /// built in.
     fn find(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = call.read(&object_key(object))?.and_then(|bytes| decode::<Instance>(&bytes));
         found.filter(|found| !found.is_removed()).ok_or_else(unknown_object)
     }
 
-    /// Reads the record of an object, and fails unless the caller owns it.
     fn find_owned(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = Registry::find(call, object)?;
         let is_own = found.owner == call.context.caller;
@@ -172,16 +152,12 @@ impl Registry {
         }
     }
 
-    /// Reads the record of an object, and fails unless the caller owns it and no upgrade is in
-    /// progress.
     fn find_owned_idle(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found =
             Some(Registry::find_owned(call, object)?).filter(|found| found.upgrade.is_none());
         found.ok_or_else(|| refuse("upgrading", "an upgrade of this object is going on"))
     }
 
-    /// Reads the record of an object, and fails unless the caller owns it, no upgrade is in
-    /// progress, and it is not sealed.
     fn find_owned_unsealed(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = Some(Registry::find_owned_idle(call, object)?).filter(|found| !found.is_sealed);
         found.ok_or_else(|| {
@@ -192,9 +168,9 @@ impl Registry {
         })
     }
 
-    /// Seals an object of the caller, which cannot be undone. If another object (its `ancestor`)
-    /// has paid its gas so far, the object now pays for itself. Sealing an object again changes
-    /// nothing.
+    /// [Seals](super::Instance::is_sealed) an object of the caller, which cannot be undone. If
+    /// another object (its `ancestor`) has paid its gas so far, the object now pays for itself.
+    /// Sealing an object again changes nothing.
     fn seal(call: &mut Call, object: Address) -> Outcome {
         let found = Registry::find_owned_idle(call, &object)?;
         let instance = Instance {
@@ -206,7 +182,6 @@ impl Registry {
         answer(&())
     }
 
-    /// Transfers the ownership of an object to `owner`.
     fn hand_over(call: &mut Call, object: Address, owner: Address) -> Outcome {
         let found = Registry::find_owned_idle(call, &object)?;
         // When an object is removed, its storage returns to the object that created it. That
@@ -222,7 +197,6 @@ impl Registry {
                 "nobody has the address of zeros. To give an object up, seal it",
             ));
         }
-        // A family is a group of addresses that share a shard however large the network is.
         if owner.is_object() && owner.family() != object.family() {
             return Err(refuse(
                 "other_family",
@@ -232,22 +206,17 @@ impl Registry {
         if owner.is_object() {
             Registry::find(call, &owner)?;
         }
-        // Without an `ancestor`, the object pays its own gas too.
         let instance =
             Instance { owner, creator, ancestor: None, program_bytes, heir: None, ..found };
-        // This fails if the object would own itself.
         call.find_heir(&object, &instance)?;
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&())
     }
 
-    /// Checks that `program` is compatible with the object, and starts the upgrade. If the state
-    /// needs no conversion, the object gets the new program at once.
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
         let mut instance = Registry::find_owned_unsealed(call, &object)?;
-        // `program_bytes` is what the new program takes from the object's quota, or 0 if the
-        // publisher's quota covers it. An object counts only once as a user of each program. So an
-        // upgrade to the same program must not change who pays.
+        // An object counts only once as a user of each program. So an upgrade to the same program
+        // must not change who pays.
         let is_same = program == instance.program;
         let program_bytes = if is_same {
             instance.program_bytes
@@ -272,7 +241,6 @@ impl Registry {
             u64::try_from(compare_fuel.saturating_add(scheduled_fuel)).unwrap_or(u64::MAX),
             0,
         )?;
-        // List the reasons why the new description cannot replace the old one.
         let mut incompatibilities = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
         // The new version must still offer every method that has a scheduled call. The SDK's own
@@ -320,8 +288,6 @@ impl Registry {
         answer(&())
     }
 
-    /// Starts to roll back an object's upgrade at the owner's request. Fails if there is no
-    /// upgrade, if the new program is already in use, or if a rollback has already begun.
     fn cancel(call: &mut Call, object: Address) -> Outcome {
         let mut instance = Registry::find_owned(call, &object)?;
         let is_cancelled = instance.upgrade.as_mut().is_some_and(Upgrade::undo);
@@ -333,8 +299,6 @@ impl Registry {
         answer(&())
     }
 
-    /// Returns the network's prices. Fails on a network without prices, where the methods that
-    /// trade storage and gas do not apply.
     fn prices(&self) -> Result<Prices, Failure> {
         self.storage.prices.ok_or_else(|| {
             refuse(
@@ -357,7 +321,6 @@ impl Registry {
                 if holder.is_object() {
                     Registry::find(call, &holder)?;
                 }
-                // Buy until the quota has `target` units, if given, and pay back the rest.
                 call.buy(&prices, &holder, target, Amount(amount))?;
             }
             Goods::Gas => {
@@ -379,7 +342,6 @@ impl Registry {
         }
     }
 
-    /// Moves `units` unused units of storage from the caller's quota to that of an existing object.
     fn assign(&self, call: &mut Call, object: Address, units: u32) -> Outcome {
         self.prices()?;
         Registry::find(call, &object)?;
@@ -387,9 +349,6 @@ impl Registry {
         answer(&())
     }
 
-    /// Checks that the caller may release the storage and gas of `holder`, and returns the
-    /// network's prices. The holder must be the caller's own key, or an object of the caller that
-    /// is neither sealed nor being upgraded.
     fn check_release(&self, call: &mut Call, holder: &Address) -> Result<Prices, Failure> {
         let prices = self.prices()?;
         if holder.is_object() {
@@ -400,8 +359,6 @@ impl Registry {
         Ok(prices)
     }
 
-    /// Removes an unsealed object at its owner's request. Fails while the object has money, queued
-    /// calls or messages that await a reply. Later log entries delete its state.
     fn remove(&self, call: &mut Call, object: Address) -> Outcome {
         let instance = Registry::find_owned_unsealed(call, &object)?;
         let counters @ Counters { balance, .. } = counters(call.states(), &object);
@@ -412,7 +369,6 @@ impl Registry {
                 format!("the object has a balance of {balance}: pay it out first"),
             ));
         }
-        // `heads` yields the calls at the front of the object's queue.
         if heads(call.states(), &object).next().is_some() {
             let text = "calls wait in the object's queue: cancel its scheduled calls, and let the \
                         others run";
@@ -428,8 +384,7 @@ impl Registry {
 }
 
 impl Program for Registry {
-    /// Checks that this kind of caller may use `method`, decodes the CBOR arguments, and dispatches
-    /// to the method. The numbers in the `match` are the values of `RegistryMethod`.
+    /// The numbers in the `match` are the values of `RegistryMethod`.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         if method == FUND {
             let (payment,) = ciborium::from_reader(arguments)
@@ -461,7 +416,6 @@ impl Program for Registry {
                 "only keys publish and remove programs, and found objects",
             ));
         }
-        // An object of another shard has no record and no quota here.
         if !self.shard.contains(&caller) && caller.is_object() {
             return Err(refuse(
                 "other_shard",
@@ -472,7 +426,6 @@ impl Program for Registry {
             decode_bytes32(value)
                 .ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"))
         };
-        // `read` decodes a CBOR array with exactly the given number of items.
         match method {
             1 => {
                 let usage = "upload takes [program, number, part]: bytes, a number, bytes";
@@ -497,7 +450,6 @@ impl Program for Registry {
                     two.or_else(|_| read(arguments, 3, usage))?;
                 let arguments = arguments.into_bytes().map_err(|_| invalid_arguments(usage))?;
                 let program = Digest(hash(program)?);
-                // The new object joins the family of `near`, or by default that of the caller.
                 let object =
                     call.add_object(self.shard, program, near.map(hash).transpose()?.map(Address))?;
                 self.start(call, object, &program, &arguments)
@@ -525,7 +477,6 @@ impl Program for Registry {
                     read(arguments, 2, "release takes [holder, units]: bytes and a number")?;
                 let holder = Address(hash(holder)?);
                 let prices = self.check_release(call, &holder)?;
-                // The answer is the deposit that the caller gets back.
                 answer(&call.release(&prices, &holder, units)?.0)
             }
             9 => {
@@ -535,7 +486,6 @@ impl Program for Registry {
             10 => {
                 let (program,): (Value,) =
                     read(arguments, 1, "remove_program takes [program]: bytes")?;
-                // The caller stops paying for the program, which is deleted unless objects use it.
                 call.remove_program(&Digest(hash(program)?))?;
                 answer(&())
             }
@@ -549,7 +499,6 @@ impl Program for Registry {
                     read(arguments, 2, "give_gas takes [holder, gas]: bytes and a number")?;
                 let holder = Address(hash(holder)?);
                 self.check_gas_holder(call, &holder)?;
-                // The gas comes from the caller's own balance.
                 call.give_gas(&holder, gas)?;
                 answer(&())
             }
@@ -568,8 +517,6 @@ impl Program for Registry {
                 let object = Address(hash(object)?);
                 let is_sealed =
                     self.prices().and_then(|_| Registry::find_owned(call, &object))?.is_sealed;
-                // Set the gas per second that the object pays for each member, and for all guests
-                // together. A sealed object's rates can only rise.
                 call.set_rates(&object, is_sealed, Rates { member, guests })?;
                 answer(&())
             }
@@ -598,7 +545,6 @@ impl Program for Registry {
         ![UPGRADE, FUND].contains(&method)
     }
 
-    /// Returns the method that the ledger calls for each payment to the registry.
     fn receiver(&self) -> Option<u32> {
         Some(FUND)
     }

@@ -37,7 +37,6 @@ pub(super) fn check_no_pending(counters: &Counters) -> Result<(), Failure> {
     }
 }
 
-/// Returns the content of the reply that brings a destroyed object's balance to its last recipient.
 fn destroyed() -> Content {
     Content::refusal("destroyed", "the object has been destroyed, and this is its balance")
 }
@@ -51,8 +50,8 @@ pub(super) fn forward_to_heir(reply: &Credit) -> Option<Credit> {
 }
 
 impl Call {
-    /// Returns the registry's record of an object (its program, owner and so on), if the object
-    /// exists after the operation's changes so far.
+    /// Returns the registry's record of an object, if the object exists after the operation's
+    /// changes so far.
     pub(super) fn instance(&self, registry: &Address, object: &Address) -> Option<Instance> {
         self.get(&instance_key(registry, object))
             .and_then(decode::<Instance>)
@@ -81,9 +80,7 @@ impl Call {
         Ok(heir.unwrap_or(owner))
     }
 
-    /// Marks the called object for removal when this call succeeds, and charges the fuel for that.
     pub(super) fn destroy(&mut self) -> Result<(), Failure> {
-        // This charges the fuel, and fails in a read-only call and during an upgrade.
         self.begin_effect(SEND_FUEL, 0)?;
         // `chain` is the call stack. The registry calls an object only to run its constructor,
         // `init`.
@@ -93,7 +90,6 @@ impl Call {
                 "`init` cannot destroy its object. Return an error instead",
             ));
         }
-        // This flag makes `Call::run` call `remove_own_object` once the method has succeeded.
         self.is_last = true;
         Ok(())
     }
@@ -104,9 +100,9 @@ impl Call {
         let (object, counters) = (self.context.object, self.counters());
         let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
         if instance.owner == no_owner() && instance.creator.is_none() {
-            // This is a *founded* object: it has no owner, and its address depends only on the
-            // arguments with which it was created. If it were destroyed, anyone could create it
-            // again at the same address, and its messages would then reuse the ids of earlier ones.
+            // The address of a founded object depends only on the arguments with which it was
+            // created. If it were destroyed, anyone could create it again at the same address, and
+            // its messages would then reuse the ids of earlier ones.
             return Err(refuse("not_allowed", "a founded object cannot be destroyed"));
         }
         check_no_pending(&counters)?;

@@ -1,13 +1,13 @@
 //! Records in the state what a replica needs to know about request ids when it starts from a state
 //! without having executed its cuts (`docs/internals/protocol.md`, 3.5).
 //!
-//! For almost all ids one number is enough: *newest*, the latest time among them, up to which such a
-//! replica refuses ids. But an id may be dated after its cut, because the payer's clock was ahead.
-//! If it counted, one payer could make replicas refuse everybody's ids. So such an id is kept as a
-//! row until a cut has reached its time. It costs a fee, like a new account, which is kept for ever.
-//! The id that a revocation uses up is such an id.
+//! For almost all ids one number is enough: *newest*, the latest time among them, up to which such
+//! a replica refuses ids. But an id may be dated after its cut, because the payer's clock was
+//! ahead. If it counted, one payer could make replicas refuse everybody's ids. So such an id is
+//! kept as a row until a cut has reached its time. It costs a fee, like a new account, which is
+//! kept for ever. The id that a revocation uses up is such an id.
 //!
-//! The rows are under the all-zero address, in the same map as the objects' states.
+//! The rows are among the [ledger's own](super::state::ledger_key).
 //!
 //! | key | value |
 //! | --- | --- |
@@ -26,27 +26,22 @@ const DELETED_MAX: usize = 65_536;
 /// A request id, the payer that has used it, and the payment with which it did.
 pub type UsedId = (RequestId, Address, PaymentId);
 
-/// Returns the key of the row of an id that is dated ahead.
 pub(super) fn ahead_key(id: &RequestId, payer: &Address) -> Bytes {
     ledger_key(b'd', &[&id.0, &payer.0])
 }
 
-/// Returns the key of the row with newest.
 pub(super) fn newest_key() -> Bytes {
     ledger_key(b'i', &[])
 }
 
-/// Returns the key of the row with the time at which the previous network stopped.
 pub(super) fn restarted_key() -> Bytes {
     ledger_key(b'k', &[])
 }
 
-/// Returns the time in the row at `key`, or 0 if there is no such row.
 pub(super) fn time_us(states: &States, key: &[u8]) -> u64 {
     states.get(key).and_then(decode).unwrap_or_default()
 }
 
-/// Returns the ids that are dated ahead, earliest first.
 pub(super) fn ahead(states: &States) -> impl Iterator<Item = UsedId> {
     states.with_prefix(ledger_key(b'd', &[])).filter_map(|(key, payment)| {
         let (rest, payer) = key.split_last_chunk()?;

@@ -1,8 +1,7 @@
-//! Decides which of a cut's new messages the shard has room for. A *message* is a payment or an
-//! asynchronous call that is sent to an object, its *receiver*. The cut (`plan.rs`) refuses the
-//! messages that do not fit.
+//! Decides which of a cut's new [messages](smt_types::credit) the shard has room for. The cut
+//! (`plan.rs`) refuses the messages that do not fit.
 //!
-//! Each message that waits for its object occupies one of a limited number of *places*.
+//! Each message that waits for its object occupies one of a limited number of places.
 //!
 //! A receiver gets another place only while it holds fewer places than are still free. As a result:
 //!
@@ -29,15 +28,11 @@ pub(crate) struct Room<'a> {
     free: u32,
     /// How many places are kept for messages with money.
     reserved: u32,
-    /// The number of places that each receiver holds.
     held: BTreeMap<Address, u32>,
-    /// The replies that `expects` has accepted for the next cut, so that it can reject duplicates.
     replies: BTreeSet<PaymentId>,
 }
 
 impl Room<'_> {
-    /// Counts the occupied places in `states`, out of `max` in all. Cost: it reads one row per
-    /// waiting message.
     pub(super) fn new(states: &States, max: u32) -> Room<'_> {
         let mut room = Room {
             states,
@@ -69,7 +64,6 @@ impl Room<'_> {
         pending::answered_by(self.states, reply).is_some() && self.replies.insert(reply.payment)
     }
 
-    /// Assigns one place to `receiver`, without checking any limit.
     fn occupy(&mut self, receiver: Address) {
         let count = self.held.entry(receiver).or_default();
         (*count, self.free) = (count.saturating_add(1), self.free.saturating_sub(1));

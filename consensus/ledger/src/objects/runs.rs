@@ -1,7 +1,6 @@
 //! Runs log entries on a copy of the live state, and prepares their results for the core thread.
 //!
-//! The work happens on the programs thread. A *job* is one group of consecutive entries that the
-//! core thread hands to the programs thread.
+//! A job is one group of consecutive entries that the core thread hands to the programs thread.
 
 use super::live::{Done, LiveObjects};
 use super::state::{Bytes, Changes};
@@ -25,11 +24,8 @@ const JOB_BYTES: usize = 1 << 20;
 #[derive(Clone, Debug)]
 pub(super) struct Run {
     pub(super) position: u64,
-    /// The new value of each state key that the entry has changed.
     pub(super) changes: Changes,
-    /// The payments and messages that objects have sent.
     pub(super) sent: Vec<Credit>,
-    /// The price of the gas that the entry has spent.
     pub(super) gas_fees: Amount,
     /// For each of the entry's operations, the key under which the shard's history commits to its
     /// outcome.
@@ -39,22 +35,21 @@ pub(super) struct Run {
 /// The results of a job. This is the concrete type inside [`ObjectChanges`].
 #[derive(Clone, Debug)]
 pub(super) struct Runs {
-    /// The state after the last entry.
     pub(super) live: LiveObjects,
     pub(super) runs: Vec<Run>,
 }
 
 impl Run {
-    /// Collects the results of an entry. `live` is the state after that entry.
+    /// `live` is the state after the entry.
     fn of(live: &LiveObjects, done: &Done) -> Run {
         let with_value = |key: &Bytes| (key.clone(), live.states.get_shared(key));
         let key = |ran: &Ran| {
-            Record::of_operation(ran.id, ran.ordinal, &ran.outcome, &ran.notes.events).key()
+            Record::of_operation(ran.id, ran.ordinal, &ran.outcome, &ran.outputs.events).key()
         };
         Run {
             position: live.ran,
             changes: done.changed.iter().map(with_value).collect(),
-            sent: done.ran.iter().flat_map(|ran| ran.notes.sent.clone()).collect(),
+            sent: done.ran.iter().flat_map(|ran| ran.outputs.sent.clone()).collect(),
             gas_fees: done.gas_fees,
             operations: done.ran.iter().map(key).collect(),
         }
@@ -65,9 +60,6 @@ impl Run {
 pub(super) struct Lent(pub(super) LiveObjects);
 
 impl Runner for Lent {
-    /// Runs `entries` in order on a clone of the state, and stops early once `JOB_FUEL` or
-    /// `JOB_BYTES` is reached. Returns the outcomes of each entry that has run, for the protocol,
-    /// and a `Runs` with the new state, for the ledger.
     fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Executed>, ObjectChanges) {
         let mut live = self.0.clone();
         let (mut ran, mut runs, mut fuel, mut bytes) = (Vec::new(), Vec::new(), 0u64, 0usize);
@@ -85,7 +77,6 @@ impl Runner for Lent {
     }
 }
 
-/// Returns how many bytes the core thread must store for the result of one call.
 fn stored_bytes(ran: &Ran) -> usize {
-    borsh::object_length(&(ran.id, &ran.outcome, &ran.notes)).unwrap_or(usize::MAX)
+    borsh::object_length(&(ran.id, &ran.outcome, &ran.outputs)).unwrap_or(usize::MAX)
 }

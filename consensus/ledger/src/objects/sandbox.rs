@@ -22,8 +22,6 @@ use wasmparser::{BinaryReader, Parser, Payload};
 const SPARES_MAX: usize = 4;
 const MEMORY_BYTES_MAX: usize = 256 << 10;
 
-/// The size of the blocks in which memory is scanned for zeros. It divides the page size of 64 KiB,
-/// so a memory consists of whole blocks.
 const BLOCK_BYTES: usize = 256;
 
 /// The name under which the first global is exported, because the engine gives access only to
@@ -31,11 +29,9 @@ const BLOCK_BYTES: usize = 256;
 const GLOBAL: &str = "smt.global";
 
 thread_local! {
-    /// The instances that this thread keeps for reuse, the most recently used first.
     static SPARES: RefCell<Vec<Sandbox>> = const { RefCell::new(Vec::new()) };
 }
 
-/// A started instance.
 pub(super) struct Sandbox {
     pub(super) store: Store<Run>,
     memory: Memory,
@@ -52,15 +48,12 @@ struct InitialState {
     /// The initial memory from its first non-zero block to its last. The stack and heap around that
     /// range are all zeros, which are faster to fill than to copy.
     data: Box<[u8]>,
-    /// The position of `data` in the memory.
     data_offset: usize,
-    /// The first global. `value` is its initial value.
     global: Global,
     value: Val,
 }
 
 impl InitialState {
-    /// Records the memory and the first global of an instance that has not run yet.
     fn new(memory: &[u8], global: Global, value: Val) -> InitialState {
         // Whole blocks are compared much faster than single bytes.
         let (blocks, _) = memory.as_chunks::<BLOCK_BYTES>();
@@ -73,7 +66,6 @@ impl InitialState {
         InitialState { memory_bytes: memory.len(), data, data_offset, global, value }
     }
 
-    /// Overwrites all of `memory` with its initial content.
     fn restore(&self, memory: &mut [u8]) {
         let (before, rest) = memory.split_at_mut(self.data_offset);
         let (data, after) = rest.split_at_mut(self.data.len());
@@ -128,7 +120,6 @@ impl Sandbox {
         self.memory.data_size(&self.store)
     }
 
-    /// Keeps this instance for a later call if it can be reset, and otherwise drops it.
     pub(super) fn keep(self) {
         if self.start.as_ref().is_some_and(|start| start.memory_bytes == self.memory_bytes()) {
             SPARES.with_borrow_mut(|spares| {
@@ -175,7 +166,6 @@ fn leb128(number: usize) -> [u8; 3] {
     [number | 0x80, (number >> 7) | 0x80, number >> 14].map(|part| part.to_le_bytes()[0])
 }
 
-/// Returns the number of instances that this thread keeps.
 #[cfg(test)]
 pub(super) fn spare_count() -> usize {
     SPARES.with_borrow(Vec::len)

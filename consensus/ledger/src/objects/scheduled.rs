@@ -1,12 +1,5 @@
-//! Lists *tasks*, the log items that no client has signed, for the sequencer, and runs the calls
-//! that they name (`docs/internals/protocol.md`, 9.5).
-//!
-//! Each object has a queue (`queue.rs`) with its scheduled calls and the messages and replies that
-//! it has received. Objects take *turns* at running the first call of their queues. There are two
-//! kinds of task:
-//!
-//! - `Deliver` moves the messages and replies that cuts have brought into their objects' queues.
-//! - `Due` runs the first call of one queue, or one step of an object's upgrade to a new program.
+//! Lists tasks, the log items that no client has signed, for the sequencer, and runs the calls that
+//! they name from the objects' [queues](super::queue) (`docs/internals/protocol.md`, 9.5).
 //!
 //! A message to an object that does not exist is refused by `Deliver`, not by the cut. The cut
 //! cannot tell, because it may include a payment but not yet the log entry that created the payee.
@@ -26,7 +19,6 @@ use smt_types::log::{Item, UPGRADE_STEP};
 use smt_types::operation::{Cause, DueCall};
 use smt_types::{Address, Amount};
 
-/// How long the queue of an object that is being upgraded waits for its next turn, in microseconds.
 const UPGRADE_RETRY_US: u64 = 250_000;
 
 impl LiveObjects {
@@ -52,7 +44,6 @@ impl LiveObjects {
             // Each copy of this item runs one more step of the upgrade.
             Item::Due { call: UPGRADE_STEP, .. } => vec![first.clone(); ENTRY_STEPS.min(limit)],
             Item::Due { object, call } => {
-                // Predict which of the object's calls can run now, in their likely order.
                 let due = queue::due(&self.registry, &self.states, &object, time_us, limit);
                 // A change in gas may have reordered the queue since the object's turn was
                 // recorded, so that `call` is no longer first. In that case, list only `call`.
@@ -98,8 +89,7 @@ impl LiveObjects {
         queue::arrival_count(&self.states)
     }
 
-    /// Runs a `Due` item for the queued call with the number `call` at `context.object`. `done`
-    /// collects the results of the log entry.
+    /// Runs a `Due` item for the queued call with the number `call` at `context.object`.
     ///
     /// Returns the call's result, or `None` if no call has run. A call runs only if it is the first
     /// in its queue, its time has come, its gas can be paid, and the object is not being upgraded.
@@ -122,10 +112,7 @@ impl LiveObjects {
             return None;
         }
         let first = queue::queued(&self.states, &object, &head)?;
-        // Count fuel for the work on the queue and for sending the reply.
         done.fuel = done.fuel.saturating_add(SEND_FUEL);
-        // The purse is the gas balance that pays for a scheduled call. Setting `done.tab` makes the
-        // ledger charge this item to it.
         let purse = queue::purse(&self.registry, &self.states, &object, &head);
         let is_misplaced = purse.as_ref().is_some_and(|purse| queue::is_misplaced(&head, purse));
         done.tab = purse.map(|purse| Tab::new(purse, 0, &self.states, time_us));
@@ -145,12 +132,10 @@ impl LiveObjects {
             self.queues(done).set_turn(&object, time_us.saturating_add(UPGRADE_RETRY_US));
             return None;
         }
-        // Take the call out of the queue. A periodic call is queued again for its next time.
         self.queues(done).pop(&object, &first);
         Some(match (first.source, unavailable) {
             (Source::Schedule { .. }, Some(_)) => return None,
             (Source::Message(message), Some(_)) => refuse_message(message, unknown_object()),
-            // Run the method that handles the message, and send its reply.
             (Source::Message(message), None) => self.receive(message, context, done),
             (Source::Reply(number), _) => self.run_reply(number, context, done)?,
             (Source::Schedule { method, arguments, failures, .. }, None) => {
@@ -159,10 +144,8 @@ impl LiveObjects {
                     &self.states,
                     MAX_FUEL,
                 );
-                // `require_gas` turns the call into a failure if the tab does not cover its cost.
                 let mut called = self.require_gas(self.call(own, method, &arguments), done);
-                // Record what was called, so that clients can look it up.
-                called.notes.due = Some(DueCall { credit: None, method, arguments });
+                called.outputs.due = Some(DueCall { credit: None, method, arguments });
                 let mut queues = self.queues(done);
                 match called.outcome.as_ref().err().cloned() {
                     // The call names a method that the SDK generates for a presence field (a value
@@ -170,16 +153,13 @@ impl LiveObjects {
                     // no code left that could cancel the call, so cancel it here.
                     Some(failure) if method >= INIT && failure.cause == Cause::UnknownMethod => {
                         queues.apply_request(&object, &Request::Cancel(call));
-                        // Delete any record of an earlier failure of this method.
                         queues.succeeded(&object, method, None);
                     }
                     Some(failure) => {
-                        // Record the failure. A periodic call then backs off.
                         let (failures, ordinal) = (failures.saturating_add(1), context.ordinal);
                         queues
                             .failed(&object, &Failing { call, method, failures, ordinal, failure });
                     }
-                    // Delete any record of a failure, and end the call's back-off if it had one.
                     None => queues.succeeded(&object, method, (failures > 0).then_some(call)),
                 }
                 called

@@ -1,7 +1,5 @@
 //! Tries a call on a copy of the live state, to tell a client or a gateway what it would answer and
 //! cost.
-//!
-//! A *row* is a key with its value in the objects' state.
 
 use super::call::{Call, Context};
 use super::live::{Done, LiveObjects};
@@ -13,12 +11,10 @@ use smt_types::operation::Outcome;
 use smt_types::{Address, Domain, hash};
 use std::sync::Arc;
 
-/// The bytes that the first operation of a lane (one caller's sequence of operations) is charged
-/// for the two rows that record the lane's next seq and its expiry.
+/// The bytes that the first operation of a lane is charged for the two rows that record the lane's
+/// next seq and its expiry.
 const LANE_BYTES: u64 = 1_450;
 
-/// The size limit of the keys and values in [`Writes`], in bytes. It is enough for a private
-/// transfer.
 const WRITES_BYTES_MAX: usize = 16 << 10;
 
 /// A call to simulate.
@@ -59,7 +55,6 @@ pub struct Simulated {
 pub struct Writes(Arc<Changes>);
 
 impl Writes {
-    /// Copies a call's changes, or returns no writes if the changes exceed `WRITES_BYTES_MAX`.
     fn of(changes: &Changes) -> Writes {
         let bytes = changes.keys().chain(changes.values().flatten()).map(|bytes| bytes.len());
         if bytes.sum::<usize>() <= WRITES_BYTES_MAX {
@@ -103,8 +98,7 @@ impl LiveObjects {
             .then(|| self.run_method(Call::new(context, &self.states, fuel), method, arguments))?;
 
         // Commit the call to a copy, to count its bytes as the log would: the item itself, the
-        // lane, the changed rows and the outcome. `postage` is the gas prepaid for the call's
-        // messages.
+        // lane, the changed rows and the outcome.
         let (mut copy, mut done, writes) =
             (self.clone(), Done::default(), Writes::of(&called.changes));
         copy.commit(&mut called, &mut done);

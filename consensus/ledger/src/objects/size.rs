@@ -1,14 +1,13 @@
 //! Defines how storage is measured, and how much of it each object or key may use
-//! (`docs/internals/protocol.md`, "Storage quotas"). `charges.rs` enforces these limits. A *row* is
-//! a key-value pair in the objects' state, and its *cost* is the number of bytes charged for it.
+//! (`docs/internals/protocol.md`, "Storage quotas").
 //!
-//! Rows such as an object's data or an uploaded program have a *holder*, the object or key that
-//! pays for them. They count in that holder's [`Usage`]. On a network with prices, the usage is
-//! limited by the holder's [`Quota`]. Without prices, each holder has its own limit of
-//! [`FREE_BYTES`], so that no holder can fill another's space.
+//! Rows such as an object's data or an uploaded program count in the [`Usage`] of their
+//! [holder](smt_types::registry). On a network with prices, the usage is limited by the holder's
+//! [`Quota`]. Without prices, each holder has its own limit of [`FREE_BYTES`], so that no holder
+//! can fill another's space.
 //!
-//! The accounting rows below are stored under the all-zero address. Each key is the concatenation
-//! of the listed parts. A row whose value would be all zeros is left out.
+//! The accounting rows below are stored under the all-zero address. A row whose value would be all
+//! zeros is left out.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -75,9 +74,7 @@ pub struct Quota {
 /// Counts the objects that run a program or are being upgraded to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Users {
-    /// The number of objects for which the publisher's quota covers the program.
     pub(super) covered: u64,
-    /// The number of objects that pay for the program from their own quota.
     pub(super) paying: u64,
 }
 
@@ -113,7 +110,6 @@ impl Usage {
         self.state.max(self.reserved).saturating_add(self.messages).saturating_add(self.other)
     }
 
-    /// Adds or subtracts two usages, by applying `by` to each pair of fields.
     fn combine(self, with: Usage, by: fn(u64, u64) -> u64) -> Usage {
         Usage {
             state: by(self.state, with.state),
@@ -130,7 +126,6 @@ pub fn units_for(bytes: u64) -> u32 {
     u32::try_from(bytes.div_ceil(UNIT_BYTES)).unwrap_or(u32::MAX)
 }
 
-/// Who pays for a row, and how much.
 pub(super) type Charge = (Address, Usage);
 
 pub(super) fn usage_key(holder: &Address) -> Bytes {
@@ -158,7 +153,6 @@ pub(super) fn value<T: Canonical + Default>(row: Option<&[u8]>) -> T {
     row.and_then(decode).unwrap_or_default()
 }
 
-/// Encodes an accounting row. Returns `None` for the default value, which is not stored.
 pub(super) fn row<T: Canonical + Default + PartialEq>(value: &T) -> Option<Bytes> {
     (*value != T::default()).then(|| value.to_bytes().into())
 }
@@ -194,18 +188,15 @@ impl Tally {
         }
     }
 
-    /// Returns the accounting rows to write for the holders whose usage has changed. A value of
-    /// `None` deletes the row.
     pub(super) fn rows(self) -> impl Iterator<Item = (Bytes, Option<Bytes>)> {
         let changed = self.0.into_iter().filter(|(_, (before, after))| before != after);
         changed.map(|(holder, (_, after))| (usage_key(&holder), row(&after)))
     }
 }
 
-/// The settings that determine a shard's storage limits: its built-in objects and its prices.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Storage {
-    /// The address of the shard's built-in key-value table.
+    /// The address of the built-in key-value table.
     pub(super) table: Address,
     pub(super) registry: Address,
     pub(super) prices: Option<Prices>,
@@ -216,7 +207,6 @@ impl Storage {
         [self.table, self.registry].contains(holder)
     }
 
-    /// Returns the storage limit of a holder with this quota, in bytes.
     pub(super) fn capacity(&self, holder: &Address, quota: Quota) -> u64 {
         match self.prices {
             None => FREE_BYTES,

@@ -1,6 +1,4 @@
-//! The state of all objects in a shard, kept in one ordered map from bytes to bytes. The map is a
-//! persistent data structure, so cloning it is cheap. A *row* is one key of the map with its value.
-//! This file defines the layout of the keys, and helpers that the other modules of `objects` share.
+//! The state of all objects in a shard, kept in one ordered map from bytes to bytes.
 //!
 //! Each key begins with a 32-byte address. In the table, ‖ means concatenation, and numbers are
 //! single bytes.
@@ -31,16 +29,13 @@ pub const MAX_KEY_BYTES: usize = 256;
 /// ledger.
 pub(crate) const FIRST_KEY_BYTE: u8 = 2;
 
-/// The prefix of the keys of an object's members.
 pub(super) const MEMBERS: &[u8] = &[0];
 
-/// The prefix of the keys under which an upgrade saves the old state.
 pub(crate) const SAVED: &[u8] = &[1];
 
-/// A key or a value. Clones share the bytes.
 pub(crate) type Bytes = Arc<[u8]>;
 
-/// A key of an object's state, and its value.
+/// An *entry* of an object's state: a key of its program, and the value.
 pub type StateEntry = (Vec<u8>, Vec<u8>);
 
 /// The states of all objects, as a map from object ‖ key to value. A clone is cheap, and is not
@@ -93,16 +88,13 @@ pub(super) fn nearest<'a>(
     )
 }
 
-/// Returns the key in the map under which `object` stores its own `key`.
+/// Returns the *full key*, under which the map stores the `key` of `object`.
 pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
 }
 
 /// Builds the key of one of the ledger's own rows: the all-zero address, the byte `kind`, and then
 /// `parts`. No object has that address, so these keys cannot collide with a program's.
-///
-/// `kind` is a letter that identifies the type of row, such as `b'g'` for gas. Each module lists
-/// its letters in its header.
 pub(super) fn ledger_key(kind: u8, parts: &[&[u8]]) -> Bytes {
     let mut key = SmallVec::<[u8; 128]>::from_slice(&[0; 32]);
     key.push(kind);
@@ -120,7 +112,6 @@ pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
     keys
 }
 
-/// Decodes a value that the ledger itself has written.
 pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Option<T> {
     T::from_bytes(bytes, bytes.len()).ok()
 }

@@ -1,15 +1,13 @@
 //! Moves the objects of a permanently stopped shard to the shards of a new genesis
 //! (`docs/internals/restart.md`). The new shards that replace one old shard are its *children*.
 //!
-//! The objects' state consists of *rows*, which are key-value pairs. Most rows are copied to the
-//! child that contains their object. Rows that can be derived from others, such as storage usages
-//! and the order of the queues, are not copied but computed again. Budgets and records of recent
-//! gas use are dropped. Lanes are kept, because a call that is repeated with its request id has the
-//! same lane in the new network.
+//! Most rows are copied to the child that contains their object. Rows that can be derived from
+//! others, such as storage usages and the order of the queues, are not copied but computed again.
+//! Budgets and records of recent gas use are dropped. Lanes are kept, because a call that is
+//! repeated with its request id has the same lane in the new network.
 //!
-//! A *holder* is a key or an object that has a storage quota or gas. The registry's balance holds
-//! the *deposits* that were paid for quotas, and the money that was paid for unspent gas. So that
-//! balance must be divided among the children's registries too.
+//! The registry's balance holds the deposits that were paid for quotas, and the money that was paid
+//! for unspent gas. So that balance must be divided among the children's registries too.
 
 use super::charges;
 use super::creation::no_owner;
@@ -37,7 +35,6 @@ use std::collections::BTreeMap;
 pub struct Stopped {
     shard: ShardAddress,
     live: LiveObjects,
-    /// The time of the shard's last header, in microseconds.
     cut_us: u64,
 }
 
@@ -199,8 +196,7 @@ impl Stopped {
     }
 
     /// Adds a row to the children that inherit it. No child gets derived or obsolete rows. `full`
-    /// is the row's key, which begins with an object's address, or with the all-zero address for
-    /// the ledger's own bookkeeping.
+    /// is the row's full key.
     fn move_row(
         &self,
         full: &[u8],
@@ -215,7 +211,6 @@ impl Stopped {
             children.entry(shard).or_default().insert(key.into(), row);
         };
         if object == self.live.registry {
-            // An object's record follows the object, and each child gets a copy of each program.
             let homes = match records::subject(key) {
                 records::Subject::Object(object) => vec![object.shard(level)],
                 records::Subject::Program => self.shard.shards(level).collect(),
@@ -233,7 +228,6 @@ impl Stopped {
             };
             put(object.shard(level), full, Some(value));
         } else if full == &*gas::fraction_key() {
-            // This row has the rounding remainder of the gas fees.
             put(first_child, full, Some(value.into()));
         } else if let Some(object) = lanes::object_of(key) {
             put(object.shard(level), full, Some(value.into()));
@@ -252,12 +246,9 @@ impl Stopped {
                     );
                 }
                 _ if holder == self.live.registry => {}
-                // This is a gas balance.
                 b'g' => {
                     put(home, full, size::row(&self.repriced(size::value(Some(value)), limits)?))
                 }
-                // These are counters, failures, pending messages, scheduled calls with their index,
-                // and quotas.
                 b'c' | b'e' | b'm' | b'q' | b's' | b'u' => put(home, full, Some(value.into())),
                 _ => {}
             }
@@ -272,10 +263,8 @@ impl Stopped {
         let convert = |gas: u64| {
             u64::try_from(u128::from(gas).checked_mul(old_fee)?.checked_div(new_fee)?).ok()
         };
-        // `kept` is the part of the balance that is reserved for the owner and the members.
         let (balance, kept) =
             convert(gas.balance).zip(convert(gas.kept)).ok_or(TooMuchGas(self.shard))?;
-        // The guests' recent gas use (`Debt`) is reset.
         Ok(Gas { balance, kept, guests: Debt::default(), ..gas })
     }
 }
@@ -284,8 +273,6 @@ fn split_address(bytes: &[u8]) -> Option<(Address, &[u8])> {
     bytes.split_first_chunk().map(|(address, rest)| (Address(*address), rest))
 }
 
-/// Returns the ledger's bookkeeping rows of one kind, each with its holder. `kind` is `b` for
-/// storage usages, `g` for gas balances, or `u` for quotas.
 fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address, T)> {
     let prefix = ledger_key(kind, &[]);
     let holder = |key: &[u8]| key.get(prefix.len()..)?.try_into().ok().map(Address);
@@ -295,12 +282,10 @@ fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address,
         .collect()
 }
 
-/// Builds a new shard's states from its inherited rows, and computes the derived rows.
 fn build_states(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
     let storage =
         Storage { table: built_in(shard), registry: registry_of(shard), prices: limits.prices };
     let mut states = States::new();
-    // Insert the rows, and compute each holder's usage and each program's number of objects.
     charges::enter(&storage, &mut states, changes);
 
     // Every child gets a copy of every program. A program without a publisher is normally deleted

@@ -1,6 +1,6 @@
-//! Checks the limits on the structure of a WebAssembly module, such as its number of functions.
-//! `engine.rs` runs the check before it compiles a module. The check is one pass that allocates
-//! almost nothing, and it also computes the fuel for starting an instance.
+//! Checks the limits on the structure of a WebAssembly module, such as its number of functions. The
+//! check is one pass that allocates almost nothing, and it also computes the fuel for starting an
+//! instance.
 //!
 //! Within these limits, compiling takes time and memory in proportion to the module's length, and
 //! no instruction does much more work than its fuel pays for. Without them, a small module could be
@@ -30,16 +30,12 @@ const NESTING_MAX: u32 = 512;
 const FUNCTIONS_MAX: u32 = 2_048;
 const FUNCTION_BYTES: u64 = 128;
 
-/// The maximum number of parameters of one function.
 const PARAMETERS_MAX: u32 = 32;
-/// The maximum numbers of locals in one function, and in all functions together.
 const LOCALS_MAX: u32 = 1_024;
 const ALL_LOCALS_MAX: u32 = 65_536;
 const IMPORTS_MAX: u32 = 64;
 const EXPORTS_MAX: u32 = 16;
 
-/// The limit that applies separately to the numbers of types, globals, element segments and data
-/// segments.
 const ITEMS_MAX: u32 = 512;
 
 /// The fuel that starting an instance costs for each page of its memory. `memory.grow` has the same
@@ -51,25 +47,18 @@ pub(super) const PAGE_FUEL: u64 = 4_096;
 const ITEM_FUEL: u64 = 16;
 const ELEMENT_FUEL: u64 = 2;
 
-/// The name of the custom section with the program's description: its state, methods and events as
-/// JSON.
+/// The name of the custom section with the program's description.
 const DESCRIPTION_SECTION: &str = "smt.object";
 
-/// What the check learns about a module.
 #[derive(Default)]
 pub(super) struct Structure<'a> {
-    /// The content of the first `DESCRIPTION_SECTION`, if any.
     pub(super) description: Option<&'a [u8]>,
-    /// The fuel cost of starting an instance.
     pub(super) start_fuel: u64,
     /// Whether the module can change state that `sandbox.rs` does not restore when it reuses an
     /// instance. If so, each call needs a new instance.
     pub(super) prevents_reset: bool,
-    /// The maximum number of functions for a module of this length.
     functions_max: u32,
-    /// The number of entries in the element segments seen so far.
     elements: u64,
-    /// The number of locals in the functions seen so far.
     locals: u64,
 }
 
@@ -80,8 +69,6 @@ impl From<BinaryReaderError> for Defect {
 }
 
 impl<'a> Structure<'a> {
-    /// Checks the module `bytes` against all limits, and fails at the first violation. Validating
-    /// the WebAssembly itself is left to the engine.
     pub(super) fn check(bytes: &'a [u8]) -> Result<Structure<'a>, Defect> {
         let length = at_most(
             bytes.len(),
@@ -100,8 +87,6 @@ impl<'a> Structure<'a> {
         Ok(structure)
     }
 
-    /// Checks one section or function body against its limits, and adds the fuel that setting it up
-    /// costs to `start_fuel`.
     fn check_section(&mut self, payload: Payload<'a>) -> Result<(), Defect> {
         match payload {
             Payload::TypeSection(types) => {
@@ -207,8 +192,6 @@ impl<'a> Structure<'a> {
         Ok(())
     }
 
-    /// Checks the number of items in a section, and adds the fuel that each instance needs to set
-    /// them up.
     fn check_items(
         &mut self,
         count: u32,
@@ -241,11 +224,10 @@ pub fn imports(bytes: &[u8]) -> Vec<(&str, &str)> {
         .collect()
 }
 
-/// The advice for a module that uses WebAssembly's multi-value extension.
 const MULTI_VALUE: &str = "Compile it without multi-value";
 
-/// Checks a function's locals, block types and nesting depth. Returns the number of its locals, and
-/// whether one of its instructions prevents reusing an instance.
+/// Checks a function's limits. Returns the number of its locals, and whether one of its
+/// instructions prevents reusing an instance.
 fn check_function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
     let mut locals = 0u64;
     for group in body.get_locals_reader()? {
@@ -292,8 +274,6 @@ fn prevents_reset(operator: &Operator<'_>) -> bool {
     )
 }
 
-/// Returns `count` if it is at most `max`, and otherwise an error for the developer that names
-/// `what` and gives `advice`.
 pub(super) fn at_most(
     count: impl TryInto<u64>,
     max: impl TryInto<u64>,

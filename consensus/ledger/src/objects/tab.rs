@@ -1,9 +1,4 @@
-//! Limits the gas of a running log item to what its payer can cover. Before an item runs, the
-//! ledger creates a `Tab` with the payer and the limit. Afterwards it checks the call against the
-//! tab, and `metering.rs` charges the payer.
-//!
-//! *Postage* is the gas that a call pays in advance for the messages that it sends, and for their
-//! replies.
+//! Limits the gas of a running log item to what its payer can cover.
 
 use super::call::Called;
 use super::failure::refuse;
@@ -18,7 +13,6 @@ use smt_types::gas::{REPLY_GAS, Shortage};
 /// The payer of a log item, and the maximum gas that the item may cost.
 #[derive(Clone, Debug)]
 pub(super) struct Tab {
-    /// The gas balance that pays, with any limit on how fast this caller may spend it.
     pub(super) purse: Purse,
     /// The gas that was paid in advance, through a payment's fee or as postage. It is spent before
     /// any gas from the purse.
@@ -30,25 +24,18 @@ pub(super) struct Tab {
 }
 
 impl Tab {
-    /// Creates a tab whose allowance is what `purse` can pay at `time_us`.
     pub(super) fn new(purse: Purse, prepaid: u64, states: &States, time_us: u64) -> Tab {
         let (allowance, shortage) = purse.allowance(states, time_us);
         Tab { purse, prepaid, allowance, shortage }
     }
 
-    /// Returns the call unchanged if this tab covers its gas or if the call has already failed.
-    /// Otherwise turns the call into a failure, which discards its effects. `states` is the
-    /// objects' state before the call.
     pub(super) fn admit(&self, states: &States, called: Called) -> Called {
         limit(states, called, self.prepaid.saturating_add(self.allowance), self.shortage)
     }
 }
 
-/// Fails a successful call with `shortage` if it costs more than `gas_max`.
 pub(super) fn limit(states: &States, called: Called, gas_max: u64, shortage: Shortage) -> Called {
-    // Estimate the bytes that the call's outcome, messages and changes will be charged.
     let bytes = usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
-    // `budget_fuel` is the fuel used, plus any surcharge for a large memory.
     let gas = Cost { fuel: called.budget_fuel(), bytes }.gas().saturating_add(postage(&called));
     if called.outcome.is_err() || gas <= gas_max {
         return called;
@@ -56,11 +43,11 @@ pub(super) fn limit(states: &States, called: Called, gas_max: u64, shortage: Sho
     called.fail(refuse(shortage.word(), format!("the call would cost {gas} gas, and {shortage}")))
 }
 
-/// Returns the gas that a call pays in advance for its messages and their replies. Messages with
-/// money are left out, because their fee covers both.
+/// Returns the [postage](smt_types::gas) that a call pays in advance for its messages and their
+/// replies. Messages with money are left out, because their fee covers both.
 pub(super) fn postage(called: &Called) -> u64 {
     let unpaid =
-        called.notes.sent.iter().filter(|credit| !credit.has_money() && !credit.is_reply());
+        called.outputs.sent.iter().filter(|credit| !credit.has_money() && !credit.is_reply());
     let messages = unpaid.map(Credit::gas).map(|gas| gas.saturating_add(REPLY_GAS));
     // A program can ask for a reply to any payment. If no program receives the payment, as with a
     // payment to a key, the ledger itself queues a reply at once. A payment of 0 has no fee that
@@ -73,6 +60,6 @@ pub(super) fn postage(called: &Called) -> u64 {
     };
     let replies =
         called.requests.iter().filter(|(_, request)| is_reply(request)).map(|_| REPLY_GAS);
-    let declared = called.notes.awaited.iter().map(|(.., gas)| *gas);
+    let declared = called.outputs.awaited.iter().map(|(.., gas)| *gas);
     messages.chain(replies).chain(declared).fold(0, u64::saturating_add)
 }

@@ -1,13 +1,9 @@
 //! Works out what an upgrade to a new version of a program means for the program's tables: whether
 //! the stored keys stay readable, which indexes to build, and which data to delete.
 //!
-//! A program's `Description` lists the *fields* of its state. A field can be a *table*, which has
-//! rows under a primary key and may have secondary *indexes*. All of this is stored as *entries*,
-//! the key-value pairs of the object's state.
-//!
-//! The program maintains its indexes as ordinary entries of its state. The ledger knows only their
-//! key prefix, which is the field's name, a zero byte, [`INDEX`], the index's name and another zero
-//! byte.
+//! The program maintains its indexes as ordinary [entries](super::StateEntry) of its state. The
+//! ledger knows only their key prefix, which is the field's name, a zero byte, [`INDEX`], the
+//! index's name and another zero byte.
 //!
 //! The ledger finds the indexes to build by comparing the descriptions of the two versions. So an
 //! index that stays the same costs an upgrade nothing. For this to work, the description must
@@ -40,8 +36,6 @@ impl Field {
         self.indexes.iter().find(|index| index.name == name)
     }
 
-    /// Returns why this table's keys are incompatible with the rows that `old` has stored, or
-    /// `None` if they are compatible.
     pub(super) fn key_misfit(&self, old: &Field) -> Option<String> {
         let (was, now) = (old.key.as_ref()?, self.key.as_ref()?);
         if old.key_fields != self.key_fields {
@@ -51,7 +45,6 @@ impl Field {
             };
             return Some(format!("its key was {} and is {}", words(old), words(self)));
         }
-        // An `auto` table generates the keys of new rows itself.
         if self.auto && !old.auto {
             return Some("its key has become `auto`, so it could repeat a stored key".to_owned());
         }
@@ -130,7 +123,6 @@ impl Description {
 fn keeps_keys(old: &Type, new: &Type) -> bool {
     match (old, new) {
         (Type::Plain(was), Type::Plain(now)) => {
-            // An integer type may be widened. `integers` returns its minimum and maximum.
             let both = was.integers().zip(now.integers());
             was == now
                 || both.is_some_and(|((from, to), (new_min, new_max))| {
@@ -153,7 +145,6 @@ fn keeps_keys(old: &Type, new: &Type) -> bool {
         (Type::Record { fields: was, .. }, Type::Record { fields: now, .. }) => {
             keeps_fields(was, now)
         }
-        // An enum may gain variants at its end.
         (Type::Choice { cases: was, .. }, Type::Choice { cases: now, .. }) => {
             was.len() <= now.len()
                 && was.iter().zip(now).all(|(was, now)| {
@@ -164,8 +155,6 @@ fn keeps_keys(old: &Type, new: &Type) -> bool {
     }
 }
 
-/// Returns whether a struct or enum variant inside a key keeps its encoding. It must have the same
-/// fields in the same order, and each field's type must satisfy `keeps_keys`.
 fn keeps_fields(old: &[Named], new: &[Named]) -> bool {
     old.len() == new.len()
         && old

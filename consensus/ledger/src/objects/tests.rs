@@ -385,7 +385,7 @@ fn a_long_upgrade_converts_the_state_while_getters_go_on() {
         assert!(entries < 10_000);
     }
     assert!(
-        !world.live.journal().is_unchanged(earlier.ran(), &before.reads),
+        !world.live.change_log().is_unchanged(earlier.ran(), &before.reads),
         "watchers see that the program has changed"
     );
     assert_eq!(world.live.instance(&room).unwrap().error, "");
@@ -474,11 +474,11 @@ fn a_watched_getter_is_called_again_only_if_it_may_answer_otherwise() {
         (world.live.clone(), world.live.query(&room, 2, &cbor(&(10,)), 0, None).unwrap());
     world.call::<()>(BOB, room, 3, &("Bob",));
     assert!(
-        world.live.journal().is_unchanged(earlier.ran(), &latest.reads),
+        world.live.change_log().is_unchanged(earlier.ran(), &latest.reads),
         "a name changes no message"
     );
     world.call::<u32>(BOB, room, 4, &("hi",));
-    assert!(!world.live.journal().is_unchanged(earlier.ran(), &latest.reads));
+    assert!(!world.live.change_log().is_unchanged(earlier.ran(), &latest.reads));
 }
 
 #[test]

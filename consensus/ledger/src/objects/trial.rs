@@ -1,5 +1,4 @@
-//! Runs programs directly, without consensus or a log. Tests and benchmarks use a `Trial` to
-//! publish a module, create objects and call their methods.
+//! Runs programs directly, without consensus or a log.
 
 use super::built_in::answer;
 use super::call::{Call, Context, Shard};
@@ -12,14 +11,12 @@ use ciborium::Value;
 use smt_types::operation::{Failure, Outcome};
 use smt_types::{Address, Digest, Limits, Rules, ShardAddress};
 
-/// The address of the key that makes all calls.
 const OWNER: Address = Address([2; 32]);
 
 /// A test shard without a log or prices, in which one key calls objects directly. A clone is cheap.
 #[derive(Clone, Debug)]
 pub struct Trial {
     pub(super) live: LiveObjects,
-    /// The number of calls so far, which serves as the ordinal of the latest call.
     ordinal: u64,
     /// The fuel that the last call has taken from the shard's budget.
     pub budget_fuel: u64,
@@ -29,7 +26,6 @@ pub struct Trial {
 pub type Tried = (Outcome, u64);
 
 impl Default for Trial {
-    /// Creates an empty shard with the limits of a development network and the newest rules.
     fn default() -> Trial {
         let live = LiveObjects::new(
             ShardAddress::ROOT,
@@ -63,7 +59,6 @@ impl Trial {
         (called.outcome, called.fuel)
     }
 
-    /// Calls a method of the registry, with `arguments` encoded as a CBOR array.
     pub(super) fn registry(&mut self, method: RegistryMethod, arguments: &[Value]) -> Tried {
         self.call(self.live.registry, method as u32, &answer(arguments).unwrap_or_default())
     }
@@ -98,7 +93,6 @@ impl Trial {
     /// The registry's refusal.
     pub fn create(&mut self, program: &Digest) -> Result<Address, Failure> {
         let answer = self.registry(RegistryMethod::Create, &[bytes(&program.0)]).0?;
-        // The answer is a CBOR byte string, whose last 32 bytes are the address.
         Ok(Address(answer.last_chunk().copied().unwrap_or_default()))
     }
 

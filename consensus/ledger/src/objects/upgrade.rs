@@ -1,6 +1,5 @@
 //! Runs the upgrades that convert an object's state for a new program. The registry starts an
-//! upgrade, and tracks its progress in the object's record, an `Instance`. A *state entry* is a key
-//! and its value in the object's state.
+//! upgrade, and tracks its progress in the object's [`Instance`].
 //!
 //! A conversion can take longer than one operation may, so it is done in steps, each an item of the
 //! log. A copy of the old state is kept until the conversion has succeeded:
@@ -50,22 +49,18 @@ use smt_types::gas::CALL_GAS;
 use smt_types::{Address, Canonical, Digest};
 use std::io::Read;
 
-/// The number of steps of one upgrade that the sequencer puts into one log entry.
 pub(super) const ENTRY_STEPS: usize = 4;
 
-/// The fuel cost of copying or deleting an entry of a state.
 const MOVE_FUEL: u64 = 1_000;
 
 /// The maximum number of state entries that one step copies or deletes.
 const MOVE_MAX: usize = 1_000;
 
-/// The maximum number of scheduled calls that a step of a removal cancels.
 const CANCEL_MAX: usize = 64;
 
 /// The maximum number of objects that get an heir in one step of their owner's removal.
 const HEIRS_MAX: usize = 64;
 
-/// The approximate limit on the bytes that one step copies.
 const MOVE_BYTES: usize = 256 << 10;
 
 /// The maximum number of times that a program's `upgrade` method is called, which is enough for
@@ -97,14 +92,12 @@ impl LiveObjects {
         after(last).chain(after(&[]).take_while(move |object| object.0.as_slice() <= last))
     }
 
-    /// Returns whether any object's upgrade or removal has steps left to run.
     pub(crate) fn is_upgrading(&self) -> bool {
         self.upgrading().next().is_some()
     }
 
     /// Runs the next step of the upgrade or removal of `context.object`, if one is in progress.
-    /// Applies the step's changes, and records its fuel and its payer (`tab`) in `done`, the
-    /// results of the running log entry.
+    /// Applies the step's changes, and records its fuel and its payer in `done`.
     pub(super) fn upgrade(&mut self, context: Context, done: &mut Done) {
         let object = context.object;
         let Some(mut instance) =
@@ -128,17 +121,14 @@ impl LiveObjects {
                 .clone_into(&mut instance.error);
         }
         if instance.is_removed() {
-            // Cancel the next few scheduled calls of the removed object.
             let cancelled = self.queues(done).cancel_some(&object, CANCEL_MAX);
             done.fuel = done.fuel.saturating_add(cancelled.saturating_mul(SEND_FUEL));
         }
         let (mut changes, fuel) = self.step(&object, &mut instance, context);
-        // Record which object had the last step, for the round-robin order of `upgrading`.
         changes.insert(turn_key(&self.registry).into(), Some(object.0.as_slice().into()));
         if instance.upgrade.is_none() {
             changes.insert(upgrade_key(&self.registry, &object.0).into(), None);
         }
-        // Write the updated record, unless the step has deleted it.
         changes
             .entry(instance_key(&self.registry, &object).into())
             .or_insert(Some(instance.to_bytes().into()));
@@ -146,8 +136,6 @@ impl LiveObjects {
         done.changed.extend(self.apply(changes));
     }
 
-    /// Computes one step with `advance`, and returns its changes and fuel. Adds the overhead of a
-    /// step to the fuel: the base price of a call, and the bytes of the object's record.
     fn step(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
         let bytes = u64::try_from(instance.to_bytes().len()).unwrap_or(u64::MAX);
         let (changes, fuel) = self.advance(object, instance, context);
@@ -165,7 +153,6 @@ impl LiveObjects {
         let Some(upgrade) = &mut instance.upgrade else { return (Changes::new(), 0) };
         let saved = [&object.0[..], SAVED].concat();
         let (changes, next) = match &upgrade.step {
-            // `from` is the last key that has been copied, here and in `Restore`.
             Step::Save(from) => {
                 let (changes, last) = self.copy(&object.0, &saved, from);
                 (
@@ -204,8 +191,6 @@ impl LiveObjects {
                 (self.pass_on_heir(object, instance.heir), Some(Step::Remove))
             }
             Step::Remove => match self.delete(&object.0, &[]) {
-                // Once the state and the queue of waiting calls are empty, delete the object's
-                // record.
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
                     // The storage returns to the object's creator, which has lent it. The gas goes
                     // to the owner. What neither can take goes to the heir, which cannot end.
@@ -215,7 +200,6 @@ impl LiveObjects {
                     let lender = instance.creator.filter(exists).unwrap_or(heir);
                     let mut changes = hand_back(&self.states, object, &lender);
                     changes.extend(gas::hand_back(&self.states, object, &heir));
-                    // Delete the object's record, its counters and its last failed scheduled call.
                     let rows = [
                         instance_key(&self.registry, object).into(),
                         counters_key(object),
@@ -230,7 +214,6 @@ impl LiveObjects {
                 }
                 changes => (changes, Some(Step::Remove)),
             },
-            // Delete the state entries under each of these key prefixes, one prefix at a time.
             Step::Clear(prefixes) => match prefixes.split_first() {
                 None => (Changes::new(), None),
                 Some((first, rest)) => {
@@ -263,8 +246,6 @@ impl LiveObjects {
         records::owned(&self.states, removed).take(HEIRS_MAX).filter_map(record).collect()
     }
 
-    /// Returns the step that follows saving the state. It builds the new or changed indexes if
-    /// there are any, and otherwise starts the conversion.
     fn first_conversion(&self, old: &Digest, new: &Digest) -> Step {
         let (Some(old), Some(new)) = (self.module(old), self.module(new)) else {
             return Step::Convert(0);
@@ -295,12 +276,10 @@ impl LiveObjects {
             return (Changes::new(), 0);
         };
         let context = Context { object: *object, caller: instance.owner, ..context };
-        // Fill in the new program, the owner and the parts that depend on the shard.
         let context = self.context(upgrade.program, instance.owner, context);
         let (mut changes, mut fuel) = (Changes::new(), 0);
         let run = |method, arguments: &[u8]| {
             let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, method, arguments);
-            // Turn the call into a failure if it exceeds a storage quota.
             let called = admit(&self.storage(), &self.states, called);
             (fuel, changes) = (called.budget_fuel(), called.changes);
             called
@@ -315,13 +294,11 @@ impl LiveObjects {
             Step::Convert(calls) if new.description.method(UPGRADE).is_some() => {
                 migrate(*calls, run)
             }
-            // The program has no `upgrade` method, so nothing is left to convert.
             _ => Ok(None),
         };
         match next {
             Ok(Some(step)) => upgrade.step = step,
             Ok(None) => {
-                // It remains to delete the dropped fields and indexes, and the saved copy.
                 upgrade.step = Step::Clear(
                     [new.description.obsolete(&old.description), vec![SAVED.to_vec()]].concat(),
                 );
@@ -374,7 +351,6 @@ impl LiveObjects {
 /// The new program's answer and whether it has changed anything, or why it has failed.
 type ProgramResult = Result<(Vec<u8>, bool), String>;
 
-/// Returns the step that starts building the next of these indexes, or `Convert` if none is left.
 fn next_index_step(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
     if prefixes.is_empty() {
         Step::Convert(0)
@@ -387,9 +363,8 @@ fn next_index_step(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
 /// next step. `prefixes` are the key prefixes of the unfinished indexes, with the current index
 /// last.
 ///
-/// The program returns its next cursor, or null when the index is complete. To ensure that the
-/// upgrade ends, this fails if the cursor does not advance or the number of `calls` exceeds
-/// `CONVERT_MAX`.
+/// To ensure that the upgrade ends, this fails if the cursor does not advance or the number of
+/// `calls` exceeds `CONVERT_MAX`.
 fn fill_index(
     prefixes: &[Vec<u8>],
     cursor: &[u8],
@@ -411,8 +386,7 @@ fn fill_index(
     }
 }
 
-/// Calls the program's `upgrade` method once. Returns the next step, or `None` if the conversion is
-/// complete.
+/// Calls the program's `upgrade` method once, and returns `None` if the conversion is complete.
 ///
 /// To ensure that the upgrade ends, this fails if an unfinished conversion has changed nothing, or
 /// if the number of `calls` has reached `CONVERT_MAX`.

@@ -1,6 +1,5 @@
 //! Previews the upgrade of an object to a new program, by running it locally on a copy of the
-//! object's state. The command line uses this to show a developer the result before the real object
-//! is changed.
+//! object's state.
 
 use super::built_in::unwritten;
 use super::call::{Call, Context};
@@ -18,7 +17,6 @@ use smt_types::operation::Failure;
 pub use smt_types::registry::program_hash;
 use smt_types::{Address, Canonical, Rules, ShardAddress};
 
-/// The number of log entries after which a preview gives up on an upgrade.
 const ENTRIES_MAX: u64 = 100_000;
 
 /// The result of an upgrade that was run on a copy of the state.
@@ -52,7 +50,6 @@ pub fn preview_upgrade(
         Changes::from([object, owner].map(|holder| (quota_key(&holder), unlimited.clone())));
     changes.insert(gas_key(&object), size::row(&Gas { balance: u64::MAX, ..Gas::default() }));
     for (program, module) in [old, new] {
-        // Compile the module, and mark it as published without uploading it.
         live.programs.insert(program, module)?;
         changes.extend(Registry::published(&live.registry, &program));
     }
@@ -63,7 +60,6 @@ pub fn preview_upgrade(
     );
     live.apply(changes);
 
-    // Start the upgrade through the registry, which checks that the two versions are compatible.
     let bytes = |bytes: &[u8; 32]| Value::Bytes(bytes.to_vec());
     let mut arguments = Vec::new();
     ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments)
@@ -79,7 +75,6 @@ pub fn preview_upgrade(
     called.outcome?;
     live.apply(called.changes);
 
-    // Run the upgrade's steps, as many per log entry as a sequencer would.
     let mut entries = 0;
     while live.is_upgrading() && entries < ENTRIES_MAX {
         for _ in 0..ENTRY_STEPS {
@@ -92,10 +87,8 @@ pub fn preview_upgrade(
         let text = if error.is_empty() { "the upgrade does not end".to_owned() } else { error };
         return Err(refuse("upgrade_failed", text));
     }
-    // Read the converted state back, page by page.
     let (mut state, mut last) = (Vec::new(), Vec::new());
     loop {
-        // The last argument is the approximate size of a page, in bytes.
         let mut page = live.entries(&object, &last, MAX_KEY_BYTES << 10);
         let Some((key, _)) = page.last() else { return Ok(UpgradePreview { state, entries }) };
         last.clone_from(key);

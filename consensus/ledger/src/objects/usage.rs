@@ -1,8 +1,8 @@
 //! Counts the bytes that a log item takes from the shard's budget. They cover everything that
 //! replicas store or keep in memory because the item has run.
 //!
-//! A *row* is a key with its value in the objects' state. `row_cost` charges a fixed overhead for
-//! each row, which is `row_cost(0, 0)`, plus an amount that grows with the row's length.
+//! `row_cost` charges a fixed overhead for each row, which is `row_cost(0, 0)`, plus an amount that
+//! grows with the row's length.
 
 use super::call::Called;
 use super::size::row_cost;
@@ -10,7 +10,7 @@ use super::state::{Bytes, Changes, States};
 use smallvec::SmallVec;
 use smt_types::Canonical;
 use smt_types::log::Item;
-use smt_types::operation::{CALL_US, Notes};
+use smt_types::operation::{CALL_US, Outputs};
 
 /// The overhead of a change on top of its key and value, and of an outcome on top of its answer, in
 /// bytes.
@@ -24,7 +24,6 @@ const OUTCOME_BYTES: u64 = 128;
 /// cannot run twice. Charging for the time lets the byte budget bound the number of such rows.
 const OPERATION_BYTES: u64 = 1 << 10;
 
-/// The bytes of the key under which a credit is stored.
 const CREDIT_KEY_BYTES: usize = 64;
 
 fn length(bytes: &[u8]) -> u64 {
@@ -57,27 +56,25 @@ pub(super) fn of_changes(states: &States, changes: &Changes) -> u64 {
     changes.iter().map(bytes).fold(0, u64::saturating_add)
 }
 
-/// Returns the bytes charged for a call's outcome and notes (its events, log lines and other
-/// details), and for transporting its payments and messages.
-pub(super) fn of_call(Called { outcome, notes, .. }: &Called) -> u64 {
+/// Returns the bytes charged for a call's outcome and other outputs, and for transporting its
+/// payments and messages.
+pub(super) fn of_call(Called { outcome, outputs, .. }: &Called) -> u64 {
     let outcome = match outcome {
         Ok(answer) => length(answer),
         Err(failure) => {
             length(failure.kind.as_bytes()).saturating_add(length(failure.text.as_bytes()))
         }
     };
-    let stored = if *notes == Notes::default() { 0 } else { length(&notes.to_bytes()) };
+    let stored = if *outputs == Outputs::default() { 0 } else { length(&outputs.to_bytes()) };
     // Charge the sender twice, for the message and for its reply. Sending then takes far more of
     // the budget than delivering does, so objects cannot send messages faster than the shard
     // delivers them.
-    let sent = notes.sent.iter().filter(|credit| !credit.is_reply());
+    let sent = outputs.sent.iter().filter(|credit| !credit.is_reply());
     let round_trips =
         sent.map(|credit| row_cost(CREDIT_KEY_BYTES, credit.to_bytes().len()).saturating_mul(2));
     round_trips.chain([outcome, stored]).fold(OUTCOME_BYTES, u64::saturating_add)
 }
 
-/// Returns the minimum bytes charged to an item that has run at `time_us`. Only operations have a
-/// minimum.
 pub(super) fn minimum(item: &Item, time_us: u64) -> u64 {
     item.signed().map_or(0, |signed| {
         let left_us = signed.operation.expires_us.saturating_sub(time_us);

@@ -1,8 +1,7 @@
-//! Defines the *chunk*, the unit in which state sync transfers accounts and objects.
+//! The unit in which state sync transfers accounts and objects.
 //!
-//! A shard has one Merkle trie over its accounts, and one over the *rows* (key-value pairs) of its
-//! objects. A chunk holds consecutive leaves of one trie with their proof, so the receiver can
-//! verify each chunk on its own.
+//! A chunk holds consecutive leaves of one trie with their proof, so the receiver can verify each
+//! chunk on its own.
 
 use crate::objects::StateEntry;
 use borsh::{BorshDeserialize, BorshSerialize};

@@ -1,14 +1,8 @@
-//! Verifies the chunks of a *snapshot*, the state that a node fetches in state sync, and tracks
-//! which parts of that state they cover. Chunks may arrive in any order and from any peer. Their
-//! content is not kept here.
-//!
-//! A *chunk* holds all leaves in one range of the account trie or the object trie. The object trie
-//! has only hashes, so its chunks also carry the objects' *rows* (key-value pairs). A *path* is a
-//! position in a trie's key space, written in trits. The snapshot's *head* is its first part, with
-//! the certified header and the roots of both tries.
+//! Verifies the chunks of a [snapshot](super), and tracks which parts of the state they cover.
+//! Chunks may arrive in any order and from any peer. Their content is not kept here.
 
 use super::chunk::{StateChunk, Tree};
-use super::{Head, SnapshotError};
+use super::{Manifest, SnapshotError};
 use crate::account::{ACCOUNT_BYTES, Account};
 use crate::objects::{StateEntry, row_key, value_digest};
 use smt_trie::{Chunk, ChunkEntry, KeyPath, Root, Span};
@@ -18,7 +12,7 @@ use std::collections::BTreeMap;
 /// Which parts of a snapshot have been verified.
 #[derive(Debug)]
 pub struct Coverage {
-    head: Head,
+    manifest: Manifest,
     accounts: Spans,
     objects: Spans,
 }
@@ -40,25 +34,25 @@ impl Fresh<'_> {
 }
 
 impl Coverage {
-    /// Starts with nothing covered. The caller must have verified `head`.
+    /// Starts with nothing covered. The caller must have verified `manifest`.
     #[must_use]
-    pub fn new(head: Head) -> Coverage {
-        let (parts, shard) = (&head.opening.parts, head.opening.certified.header.shard);
+    pub fn new(manifest: Manifest) -> Coverage {
+        let (parts, shard) = (&manifest.opening.parts, manifest.opening.certified.header.shard);
         let accounts = Spans::new(Root { hash: parts.accounts.0, sum: parts.supply.0 }, shard);
         let objects = Spans::new(Root { hash: parts.objects.0, sum: 0 }, ShardAddress::ROOT);
-        Coverage { head, accounts, objects }
+        Coverage { manifest, accounts, objects }
     }
 
-    /// Returns the head against which chunks are verified.
+    /// Returns the manifest against which chunks are verified.
     #[must_use]
-    pub fn head(&self) -> &Head {
-        &self.head
+    pub fn manifest(&self) -> &Manifest {
+        &self.manifest
     }
 
-    /// Consumes the coverage and returns the head.
+    /// Consumes the coverage and returns the manifest.
     #[must_use]
-    pub fn into_head(self) -> Head {
-        self.head
+    pub fn into_manifest(self) -> Manifest {
+        self.manifest
     }
 
     /// Returns the number of accounts or rows of `tree` that have been verified.
@@ -145,7 +139,6 @@ impl Coverage {
     }
 }
 
-/// Decodes a leaf of the account trie into an address and its account.
 fn account(leaf: &ChunkEntry) -> Result<(Address, Account), SnapshotError> {
     let account =
         Account::from_bytes(&leaf.value, ACCOUNT_BYTES).map_err(|_| SnapshotError::Leaf)?;
@@ -167,23 +160,18 @@ fn are_rows_of(rows: &[StateEntry], leaves: &[ChunkEntry]) -> bool {
     rows.len() == leaves.len() && rows.iter().zip(leaves).all(fits)
 }
 
-/// The covered parts of one trie.
 #[derive(Debug)]
 struct Spans {
     root: Root,
-    /// The number of leading trits that all paths in the trie share.
     depth: u8,
-    /// The lowest path in the trie.
     start: KeyPath,
     /// The covered ranges, as a map from each start to its exclusive end, where `None` is the end
     /// of the trie. Adjacent ranges are merged.
     covered: BTreeMap<KeyPath, Option<KeyPath>>,
-    /// The number of leaves in the covered ranges.
     count: usize,
 }
 
 impl Spans {
-    /// Starts tracking a trie whose keys all begin with `prefix`.
     fn new(root: Root, prefix: ShardAddress) -> Spans {
         let (depth, zeros) = (prefix.level(), KeyPath::new(&[0; 32]));
         let start = (0..depth)
@@ -193,7 +181,6 @@ impl Spans {
         Spans { root, depth, start, covered, count: 0 }
     }
 
-    /// Marks `span` as covered, and merges it with all covered ranges that it overlaps or touches.
     fn cover(&mut self, span: Span) {
         let Span { mut from, mut until } = span;
         let before_end =
@@ -207,8 +194,6 @@ impl Spans {
         self.covered.insert(from, until);
     }
 
-    /// Returns the first uncovered path at or after `from`, or `None` if the rest of the trie is
-    /// covered.
     fn missing(&self, from: &KeyPath) -> Option<KeyPath> {
         match self.covered.range(..=*from).next_back() {
             Some((_, None)) => None,
@@ -217,7 +202,6 @@ impl Spans {
         }
     }
 
-    /// Returns whether `path` lies outside all covered ranges.
     fn lacks(&self, path: &KeyPath) -> bool {
         self.missing(path) == Some(*path)
     }

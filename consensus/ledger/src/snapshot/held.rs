@@ -1,19 +1,14 @@
 //! The data of a *held* cut: a cut that the ledger keeps readable while it executes later cuts, so
-//! that peers can fetch that state (`serve.rs`).
-//!
-//! The state is sent as a *snapshot*. Its *head* has the certified header and the small parts of
-//! the state. *Chunks* then carry the leaves of two Merkle tries, one over the accounts and one
-//! over the objects' *rows* (key-value pairs).
+//! that peers can fetch its [snapshot](super).
 
-use super::{Head, Opening};
+use super::{Manifest, Opening};
 use crate::account::StateParts;
 use crate::objects::Pinned;
 use smt_trie::History;
 use smt_types::Epoch;
 use smt_types::cut::Decision;
-use smt_types::header::{CertifiedHeader, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChanges};
 
-/// The approximate size of a leaf in a chunk, in bytes.
 const LEAF_BYTES: usize = 80;
 
 /// The data of a cut that is held for serving. The tries are not included, because the ledger's
@@ -21,13 +16,10 @@ const LEAF_BYTES: usize = 80;
 #[derive(Clone, Debug)]
 pub struct Held {
     pub(super) epoch: Epoch,
-    /// The values that are hashed into the cut's state root.
     pub(super) parts: StateParts,
-    /// The state of the channels to other shards.
-    pub(super) links: LinkChanges,
+    pub(super) channels: ChannelChanges,
     pub(super) history: History,
     pub(super) objects: Pinned,
-    /// The number of accounts and object rows in the cut.
     pub(super) leaves: usize,
     /// The number of leaves and nodes that both tries had in memory when the hold began.
     pub(super) cells: usize,
@@ -50,11 +42,11 @@ impl Held {
         self.leaves.saturating_mul(LEAF_BYTES).saturating_add(self.objects.bytes())
     }
 
-    /// Returns the head of this cut's snapshot. `certified` and `decision` must belong to the cut's
-    /// epoch.
+    /// Returns the manifest of this cut's snapshot. `certified` and `decision` must belong to the
+    /// cut's epoch.
     #[must_use]
-    pub fn head(&self, certified: CertifiedHeader, decision: Decision) -> Head {
-        let opening = Opening { certified, parts: self.parts, links: self.links.clone() };
-        Head { opening, history: self.history.clone(), decision }
+    pub fn manifest(&self, certified: CertifiedHeader, decision: Decision) -> Manifest {
+        let opening = Opening { certified, parts: self.parts, channels: self.channels.clone() };
+        Manifest { opening, history: self.history.clone(), decision }
     }
 }

@@ -1,14 +1,11 @@
-//! Serves a snapshot for state sync. The ledger *holds* one cut, which keeps it readable while
-//! later cuts are executed, and reads chunks from it.
+//! Serves the chunks of a [snapshot](super) from a [`Held`] cut.
 //!
-//! The state has two Merkle tries, one over the accounts and one over the objects' *rows*
-//! (key-value pairs). A *chunk* has the leaves of one subtree with their proof. The object trie has
-//! only hashes, so its chunks carry the rows too.
+//! The object trie has only hashes, so its chunks carry the rows too.
 
 use super::chunk::{StateChunk, Tree};
 use super::held::Held;
+use crate::channels::channel_changes;
 use crate::ledger::ShardLedger;
-use crate::link::link_changes;
 use crate::objects::Pinned;
 use smt_trie::{CHUNK_ENTRIES_MAX, KeyPath, Nodes as _, Trie, View, chunk_at};
 use smt_types::Bounded;
@@ -44,12 +41,11 @@ impl ShardLedger {
     pub fn hold(&mut self) {
         assert!(!self.is_executing(), "cut {} is held while the next one is executed", self.epoch);
         self.release();
-        // Keep the account trie's current version readable. `pin` does the same for the objects.
         self.trie.retain(self.epoch.0);
         self.held = Some(Held {
             epoch: self.epoch,
             parts: self.parts(),
-            links: link_changes(&self.links),
+            channels: channel_changes(&self.channels),
             history: self.history.clone(),
             objects: self.objects.pin(),
             leaves: self.tries().map(Trie::len).sum(),
@@ -61,7 +57,6 @@ impl ShardLedger {
     /// the result on another thread.
     pub fn release(&mut self) -> Option<Held> {
         let held = self.held.take()?;
-        // Drop all old versions of the account trie.
         self.trie.prune(u64::MAX);
         self.objects.unpin();
         Some(held)
@@ -101,7 +96,6 @@ impl ShardLedger {
         match tree {
             Tree::Accounts => {
                 let view = self.trie.view(held.epoch.0)?;
-                // Accounts have no rows, so only the number of leaves determines the depth.
                 let chunk = chunk_at(&view, path, chunk_depth(&view, 0), CHUNK_ENTRIES_MAX)?;
                 Some(StateChunk { tree, leaves: chunk.encode(), rows: Bounded::default() })
             }
@@ -113,7 +107,6 @@ impl ShardLedger {
         [self.objects.trie(), &self.trie].into_iter()
     }
 
-    /// Returns the number of leaves and inner nodes that both tries have in memory.
     fn cells(&self) -> usize {
         self.tries().map(Trie::stats).flat_map(|stats| [stats.leaves, stats.nodes]).sum()
     }
@@ -130,8 +123,6 @@ fn chunk_depth(view: &View<'_>, mut bytes: usize) -> u8 {
     depth
 }
 
-/// Returns the chunk of object rows that covers `path`. If the rows are too large for one chunk, it
-/// retries with half as many leaves.
 fn object_chunk(view: &View<'_>, pinned: &Pinned, path: &KeyPath) -> Option<StateChunk> {
     let (depth, mut leaves_max) = (chunk_depth(view, pinned.bytes()), CHUNK_ENTRIES_MAX);
     while leaves_max > 0 {

@@ -2,13 +2,10 @@
 //!
 //! A replica that has fetched its shard's state must be able to send these credits to their
 //! destination, however many there are. The state commits only to the end of each outbox. Credits
-//! are stored in hash-chained *parcels*, so they are verified backwards from that end.
-//!
-//! The `Head` is the first part of a fetched state, and is already verified here. It has the
-//! certified header, and the *end* of each outbox: the count, sum and chain hash of all credits
-//! sent so far.
+//! are stored in hash-chained [parcels](smt_types::credit::Parcel), so they are verified backwards
+//! from that end.
 
-use super::{Head, SnapshotError};
+use super::{Manifest, SnapshotError};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::adopt;
 use smt_consensus::ports::Write;
@@ -32,7 +29,7 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Checks that the state of `head` has this outbox. If `shown_by` is present, it must be
+    /// Checks that the state of `manifest` has this outbox. If `shown_by` is present, it must be
     /// certified and record the same end of the outbox as the state. Returns the backlog of parcels
     /// to fetch.
     ///
@@ -40,16 +37,20 @@ impl Outbox {
     /// [`SnapshotError`] if either check fails.
     pub fn verify(
         &self,
-        head: &Head,
+        manifest: &Manifest,
         succession: &Succession,
         checker: &dyn Checker,
     ) -> Result<Backlog, SnapshotError> {
         let Outbox { destination, consumed, ref shown_by } = *self;
-        let sent =
-            head.opening.links.with(destination).ok_or(SnapshotError::Outbox(destination))?.sent;
+        let sent = manifest
+            .opening
+            .channels
+            .with(destination)
+            .ok_or(SnapshotError::Outbox(destination))?
+            .sent;
         if let Some(certified) = shown_by {
             super::verify_header(certified, succession, checker)?;
-            let is_within_state = certified.header.epoch <= head.opening.certified.header.epoch;
+            let is_within_state = certified.header.epoch <= manifest.opening.certified.header.epoch;
             if !is_within_state
                 || certified.changes.with(destination).is_none_or(|change| change.sent != sent)
             {
@@ -98,8 +99,6 @@ impl Backlog {
     /// unchanged.
     pub fn take(&mut self, stretch: &Stretch) -> Result<(), SnapshotError> {
         let mut descent = self.descent;
-        // `Descent::take` follows the hash chain backwards, and returns the parcels that it has
-        // verified. It stops at the parcel with the first unconsumed credit.
         let taken =
             descent.take(stretch, self.consumed).filter(|taken| taken.len() == stretch.0.len());
         taken.map(|_| self.descent = descent).ok_or(SnapshotError::Outbox(self.destination))

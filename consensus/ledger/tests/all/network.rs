@@ -297,7 +297,7 @@ impl Network {
             assert_eq!(reopened.state_root(), replica.state_root());
             assert_eq!(reopened.levels(), replica.levels());
             assert_eq!(reopened.epoch(), replica.epoch());
-            assert!(reopened.links().eq(replica.links()));
+            assert!(reopened.channel_pairs().eq(replica.channel_pairs()));
             assert_eq!(reopened.writes(), replica.writes());
         }
         self.check_conservation();

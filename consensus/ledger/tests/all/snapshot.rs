@@ -6,7 +6,7 @@ use crate::store::Store;
 use smt_consensus::ports::{Column, Known, Ledger, Write};
 use smt_ledger::objects::trie_key;
 use smt_ledger::snapshot::{
-    Assembly, Coverage, Head, MAX_CHUNK_BYTES, Opening, Outbox, SnapshotError, StateChunk, Tree,
+    Assembly, Coverage, MAX_CHUNK_BYTES, Manifest, Opening, Outbox, SnapshotError, StateChunk, Tree,
 };
 use smt_ledger::{GenesisState, ShardLedger};
 use smt_trie::KeyPath;
@@ -30,7 +30,7 @@ struct World {
     owners: Vec<Vec<Owner>>,
 }
 
-fn certify(header: SnapshotHeader, changes: smt_types::header::LinkChanges) -> CertifiedHeader {
+fn certify(header: SnapshotHeader, changes: smt_types::header::ChannelChanges) -> CertifiedHeader {
     let signatures =
         [0, 2].map(|index| header.sign(ReplicaIndex(index), &keys(HERE.index(), index)));
     CertifiedHeader { header, changes, signatures: Bounded::new(signatures.to_vec()).unwrap() }
@@ -88,7 +88,7 @@ impl World {
         store.write(ShardLedger::genesis(&genesis, HERE).unwrap().0.writes());
         store.write(rows);
         let mut ledger = ShardLedger::open(HERE, &store).unwrap();
-        let mut changes = smt_types::header::LinkChanges::default();
+        let mut changes = smt_types::header::ChannelChanges::default();
         let committee = committees.into_iter().next().unwrap();
         let mut last = value(HERE, 1, &[], &[]);
         for epoch in 1..=2 {
@@ -113,13 +113,13 @@ impl World {
         World { certified: certify(header, changes), committee, ledger, decision, owners }
     }
 
-    fn head(&mut self) -> Head {
+    fn manifest(&mut self) -> Manifest {
         self.ledger.hold();
-        self.ledger.held().unwrap().head(self.certified.clone(), self.decision.clone())
+        self.ledger.held().unwrap().manifest(self.certified.clone(), self.decision.clone())
     }
 
-    fn verify(&self, head: &Head) -> Result<(), SnapshotError> {
-        head.verify(&self.succession(), &RealChecker)
+    fn verify(&self, manifest: &Manifest) -> Result<(), SnapshotError> {
+        manifest.verify(&self.succession(), &RealChecker)
     }
 
     fn succession(&self) -> Succession {
@@ -142,8 +142,8 @@ fn rows(count: usize, value_bytes: usize, is_wanted: impl Fn(&[u8]) -> bool) -> 
 }
 
 /// All chunks, one after the other.
-fn chunks(ledger: &ShardLedger, head: &Head) -> Vec<StateChunk> {
-    let (mut coverage, mut chunks) = (Coverage::new(head.clone()), Vec::new());
+fn chunks(ledger: &ShardLedger, manifest: &Manifest) -> Vec<StateChunk> {
+    let (mut coverage, mut chunks) = (Coverage::new(manifest.clone()), Vec::new());
     while let Some((tree, path)) = coverage.first_missing() {
         let chunk = ledger.held_chunk(tree, &path).unwrap();
         coverage.take(&chunk, Some((tree, path))).unwrap();
@@ -156,11 +156,12 @@ fn chunks(ledger: &ShardLedger, head: &Head) -> Vec<StateChunk> {
 fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
     for count in [0, 1, 20_000] {
         let mut world = World::with_rows(count, rows(count / 2, 10, |_| true));
-        let head = world.head();
-        world.verify(&head).unwrap();
+        let manifest = world.manifest();
+        world.verify(&manifest).unwrap();
         assert_eq!(
-            Head::from_bytes(&head.to_bytes(), smt_ledger::snapshot::MAX_HEAD_BYTES).unwrap(),
-            head
+            Manifest::from_bytes(&manifest.to_bytes(), smt_ledger::snapshot::MAX_MANIFEST_BYTES)
+                .unwrap(),
+            manifest
         );
         let (want, root) = (world.ledger.writes(), world.ledger.state_root());
         // Later cuts change accounts that are still to be read.
@@ -171,8 +172,8 @@ fn a_state_comes_over_in_any_order_while_the_shard_goes_on() {
             .unwrap();
         assert_ne!(world.ledger.state_root(), root);
 
-        let mut chunks = chunks(&world.ledger, &head);
-        let mut assembly = Assembly::new(head);
+        let mut chunks = chunks(&world.ledger, &manifest);
+        let mut assembly = Assembly::new(manifest);
         assert_eq!(chunks.len() > 2, count == 20_000);
         Random::new(9).shuffle(&mut chunks);
         for chunk in &chunks {
@@ -233,64 +234,70 @@ fn a_store_has_the_old_state_until_the_last_write_set_of_the_new_one() {
 #[test]
 fn rows_that_crowd_one_part_of_the_trie_still_fit_into_answers() {
     let mut world = World::with_rows(0, rows(120, 64 << 10, |key| trie_key(&OBJECT, key)[0] == 0));
-    let head = world.head();
-    let chunks = chunks(&world.ledger, &head);
+    let manifest = world.manifest();
+    let chunks = chunks(&world.ledger, &manifest);
     assert_eq!(chunks.iter().map(|chunk| chunk.rows.len()).sum::<usize>(), 120);
     assert!(chunks.iter().all(|chunk| chunk.to_bytes().len() <= MAX_CHUNK_BYTES));
 }
 
 #[test]
-fn a_head_with_anything_altered_is_refused() {
+fn a_manifest_with_anything_altered_is_refused() {
     let mut world = World::new(10);
-    let head = world.head();
-    let altered = |change: &dyn Fn(&mut Head)| {
-        let mut head = head.clone();
-        change(&mut head);
-        world.verify(&head).unwrap_err()
+    let manifest = world.manifest();
+    let altered = |change: &dyn Fn(&mut Manifest)| {
+        let mut manifest = manifest.clone();
+        change(&mut manifest);
+        world.verify(&manifest).unwrap_err()
     };
     assert!(
-        matches!(altered(&|head| head.opening.parts.accounts.0[0] ^= 1), SnapshotError::Part { part, .. } if part.contains("state"))
+        matches!(altered(&|manifest| manifest.opening.parts.accounts.0[0] ^= 1), SnapshotError::Part { part, .. } if part.contains("state"))
     );
     assert!(matches!(
-        altered(&|head| head.opening.links = Default::default()),
+        altered(&|manifest| manifest.opening.channels = Default::default()),
         SnapshotError::Part { part: "outboxes", .. }
     ));
     assert!(matches!(
-        altered(&|head| head.history = smt_trie::History::new()),
+        altered(&|manifest| manifest.history = smt_trie::History::new()),
         SnapshotError::Part { part: "history", .. }
     ));
     assert!(matches!(
-        altered(&|head| head.opening.certified.header.supply.0 += 1),
+        altered(&|manifest| manifest.opening.certified.header.supply.0 += 1),
         SnapshotError::Header(_)
     ));
     let other =
         decide(&world.committee, CutValue { base: Digest([1; 32]), ..value(HERE, 3, &[], &[]) });
-    assert!(matches!(altered(&|head| head.decision = other.clone()), SnapshotError::Decision));
+    assert!(matches!(
+        altered(&|manifest| manifest.decision = other.clone()),
+        SnapshotError::Decision
+    ));
     // Each byte counts: another value, another vote, another signature.
-    let bytes = head.decision.to_bytes();
+    let bytes = manifest.decision.to_bytes();
     for at in (0..bytes.len()).step_by(3) {
         let mut bytes = bytes.clone();
         bytes[at] ^= 1;
         let Ok(decision) = Decision::from_bytes(&bytes, 1 << 20) else { continue };
         assert!(
-            matches!(altered(&|head| head.decision = decision.clone()), SnapshotError::Decision),
+            matches!(
+                altered(&|manifest| manifest.decision = decision.clone()),
+                SnapshotError::Decision
+            ),
             "byte {at}"
         );
     }
     // Of a genuine header, opened for another shard's sake.
-    let Opening { certified, parts, links } = head.opening.clone();
+    let Opening { certified, parts, channels } = manifest.opening.clone();
     assert_eq!(certified.header.network, NETWORK);
-    Opening { certified, parts, links }.verify(&world.succession(), &RealChecker).unwrap();
+    Opening { certified, parts, channels }.verify(&world.succession(), &RealChecker).unwrap();
 }
 
 #[test]
 fn of_a_closed_committee_only_the_closing_state_is_taken() {
     let mut world = World::new(10);
-    let head = world.head();
+    let manifest = world.manifest();
     let signed = |header: SnapshotHeader| {
-        let mut head = head.clone();
-        head.opening.certified = certify(header, world.certified.changes.clone());
-        head
+        let mut manifest = manifest.clone();
+        manifest.opening.certified = certify(header, world.certified.changes.clone());
+        manifest
     };
     // Seat 1 is replaced with this epoch; seats 0 and 2 sign.
     let closed = |epoch: u64| {
@@ -313,12 +320,18 @@ fn of_a_closed_committee_only_the_closing_state_is_taken() {
     };
     let (succession, closing) = closed(2);
     closing.verify(&succession, &RealChecker).unwrap();
-    assert!(matches!(head.verify(&succession, &RealChecker), Err(SnapshotError::Closed(Epoch(2)))));
     assert!(matches!(
-        head.verify(&closed(3).0, &RealChecker),
+        manifest.verify(&succession, &RealChecker),
+        Err(SnapshotError::Closed(Epoch(2)))
+    ));
+    assert!(matches!(
+        manifest.verify(&closed(3).0, &RealChecker),
         Err(SnapshotError::Closed(Epoch(3)))
     ));
-    assert!(head.verify(&closed(1).0, &RealChecker).is_err(), "the old committee has signed on");
+    assert!(
+        manifest.verify(&closed(1).0, &RealChecker).is_err(),
+        "the old committee has signed on"
+    );
 
     let (succession, _) = closed(1);
     let element = succession.newest().element();
@@ -342,10 +355,10 @@ fn of_a_closed_committee_only_the_closing_state_is_taken() {
 #[test]
 fn false_chunks_leave_nothing_behind_and_gaps_are_seen() {
     let mut world = World::with_rows(5_000, rows(5_000, 10, |_| true));
-    let head = world.head();
-    let (all, mut assembly) = (chunks(&world.ledger, &head), Assembly::new(head.clone()));
+    let manifest = world.manifest();
+    let (all, mut assembly) = (chunks(&world.ledger, &manifest), Assembly::new(manifest.clone()));
     for tree in Tree::ALL {
-        let mut coverage = Coverage::new(head.clone());
+        let mut coverage = Coverage::new(manifest.clone());
         let chunks: Vec<&StateChunk> = all.iter().filter(|chunk| chunk.tree == tree).collect();
         let (start, length) = (coverage.start(tree).0, chunks[0].to_bytes().len());
         for at in [0, 5, 6, 45, length / 2, length - 60, length - 1] {
@@ -381,7 +394,7 @@ fn false_chunks_leave_nothing_behind_and_gaps_are_seen() {
 #[test]
 fn credits_on_their_way_come_along_and_false_ones_do_not() {
     let mut world = World::new(3);
-    let head = world.head();
+    let manifest = world.manifest();
     let mut store = Store::default();
     let mut ledger =
         ShardLedger::genesis(&genesis(1, vec![(world.owners[0][0].address, Amount(1000))]), HERE)
@@ -407,7 +420,7 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
         consumed,
         shown_by: Some(world.certified.clone()),
     };
-    let verify = |outbox: Outbox| outbox.verify(&head, &world.succession(), &RealChecker);
+    let verify = |outbox: Outbox| outbox.verify(&manifest, &world.succession(), &RealChecker);
     for consumed in [0, 1] {
         let mut backlog = verify(outbox(THERE, consumed)).unwrap();
         assert_eq!(backlog.missing(), consumed..2);

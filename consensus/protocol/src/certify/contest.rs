@@ -1,19 +1,15 @@
-//! Tracks contested slots, at which a payer has signed two payments with the same seq (protocol.md
+//! Tracks [contested](smt_types::Slot) slots, at which a payer has signed two payments (protocol.md
 //! 5.2).
 //!
 //! The votes for the two payments may stay split for ever, so a cut has to resolve the conflict:
 //!
 //! 1. A replica that learns of both payments broadcasts them.
-//! 2. The replica lists the slot in its next report. From then on the slot is *frozen*: the replica
-//!    neither votes for nor applies a payment there.
+//! 2. The replica lists the slot in its next report. From then on the slot is
+//!    [frozen](crate::certify): the replica neither votes for nor applies a payment there.
 //! 3. The cut either keeps one of the payments or declares the slot void (`epoch::unlock`). Either
 //!    way, the payer's next seq moves beyond the slot.
 //!
-//! A replica finds conflicting payments in its *live* batches, which are the batches in memory. A
-//! peer can also send such a payment outside of any batch. That payment is called a *rival*, and is
-//! kept in `Certify::rivals`.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! A *rival* is a conflicting payment that a peer has sent outside of any batch.
 
 use super::Certify;
 use crate::context::Cx;
@@ -28,11 +24,9 @@ use smt_types::vote::VotePart;
 use smt_types::{Digest, Domain, PaymentId, ReplicaIndex, SignedPayment, Slot, hash};
 use std::collections::BTreeSet;
 
-/// If a peer's report omits contested slots, we send the peer the payments of at most this many of
-/// those slots.
+/// The most contested slots whose payments are resent to a peer whose report omits them.
 const RESENT_SLOTS_MAX: usize = 16;
 
-/// Returns how far a slot is ahead of its payer's next seq as of the newest cut.
 fn seqs_ahead(cx: &Cx<'_>, slot: &Slot) -> u64 {
     slot.seq.0.saturating_sub(cx.ledger.cut_seq(&slot.payer).0)
 }
@@ -53,8 +47,6 @@ fn is_due(cx: &Cx<'_>, slot: &Slot) -> bool {
 }
 
 impl Certify {
-    /// Returns whether this replica must neither vote nor apply at a slot. That holds from the time
-    /// it signs a report that lists the slot until it has executed that report's cut.
     pub(crate) fn is_frozen(&self, slot: &Slot) -> bool {
         !self.frozen.is_empty() && self.frozen.contains(slot) && !planted(Bug::IgnoreFreeze)
     }
@@ -63,8 +55,6 @@ impl Certify {
         self.rivals.get(slot).into_iter().flat_map(|(_, payments)| payments)
     }
 
-    /// Returns the ids of the payments known for a slot: the payments in live batches, the payment
-    /// that we have locked, and the rivals.
     pub(crate) fn known_at(&self, slot: &Slot) -> BTreeSet<PaymentId> {
         let entry = self.slots.get(slot);
         let batched =
@@ -73,8 +63,7 @@ impl Certify {
         batched.chain(rivals).collect()
     }
 
-    /// Returns a known payment for `slot` whose id satisfies `fits`. It searches the live batches,
-    /// the rivals, and the locks in the store.
+    /// Returns a known payment for `slot` whose id satisfies `fits`.
     pub(crate) fn payment_at(
         &self,
         reader: &dyn Reader,
@@ -94,7 +83,6 @@ impl Certify {
         })
     }
 
-    /// Returns two different payments for a slot, if this replica has them.
     fn contested_pair(&self, reader: &dyn Reader, slot: &Slot) -> Option<[SignedPayment; 2]> {
         let known = self.known_at(slot);
         let mut found =
@@ -102,8 +90,7 @@ impl Certify {
         Some([found.next()?, found.next()?])
     }
 
-    /// Marks a slot of this shard as contested and, the first time, broadcasts both of its
-    /// payments.
+    /// Marks a slot as contested and, the first time, broadcasts both of its payments.
     pub(crate) fn note_contested(&mut self, cx: &mut Cx<'_>, slot: Slot) {
         if cx.is_passed(&slot)
             || !cx.me().shard.contains(&slot.payer)
@@ -139,7 +126,6 @@ impl Certify {
         true
     }
 
-    /// Handles a peer's message with two payments for one slot.
     pub(crate) fn on_contested(
         &mut self,
         cx: &mut Cx<'_>,
@@ -189,7 +175,6 @@ impl Certify {
     /// slot, the locks on it reveal the conflict again.
     pub(super) fn forget_contests(&mut self, cx: &Cx<'_>) {
         let mut contested = std::mem::take(&mut self.contested);
-        // `self.slots` has the slots that occur in live batches.
         let matters =
             |slot: &Slot| is_due(cx, slot) || (is_open(cx, slot) && self.slots.contains_key(slot));
         contested.retain(|slot| matters(slot) && self.known_at(slot).len() > 1);
@@ -211,8 +196,8 @@ impl Certify {
         slots
     }
 
-    /// Tells the signer of `report` about contested slots that the report omits, by sending it both
-    /// payments of each. A cut voids a slot only if a quorum of its reports lists that slot.
+    /// Sends the signer of `report` both payments of each contested slot that it omits, because a
+    /// cut voids a slot only if a quorum lists it.
     pub(crate) fn send_unlisted(&self, cx: &mut Cx<'_>, report: &Report) {
         let is_listed = |slot: &Slot| report.lists(slot);
         let unlisted = self.contested.iter().filter(|slot| is_due(cx, slot) && !is_listed(slot));
@@ -225,9 +210,8 @@ impl Certify {
         }
     }
 
-    /// Handles two payments that are both certified at one slot, which is possible only with more
-    /// faulty replicas than the committee tolerates. Records evidence against every replica that
-    /// has voted for both.
+    /// Records evidence against every replica that has voted for two payments that are both
+    /// certified at one slot.
     pub(crate) fn record_two_certificates(
         &mut self,
         cx: &mut Cx<'_>,
@@ -246,8 +230,6 @@ impl Certify {
         }
     }
 
-    /// Returns the votes that accept a certified payment, each with the proof that the payment is
-    /// in the batch that was voted on.
     fn acceptances(&self, slot: &Slot, id: PaymentId) -> Vec<(ReplicaIndex, Acceptance)> {
         let Some((digest, index)) = self.certified_position(slot, &id) else { return Vec::new() };
         let Some(state) = self.batches.get(&digest) else { return Vec::new() };

@@ -1,17 +1,11 @@
 //! Evicts batches from the window, and restores them at startup (protocol.md 5.6).
 //!
-//! A batch is *live* while it is in the *window*, the bounded set of batches in memory whose
-//! payments this replica votes on and applies.
-//!
-//! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it. A batch
-//! is normally evicted once cuts have passed all of its slots. Some slots stay open for ever, so
-//! there is also a timeout.
+//! A [live](crate::certify) batch is normally evicted once cuts have passed all of its slots. Some
+//! slots stay open for ever, so there is also a timeout.
 //!
 //! Eviction is postponed while the batch's payments lack a quorum of applied records, because only
 //! live batches are retransmitted. That wait is limited too, since a replica may be down for a long
 //! time.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, SlotState};
 use crate::clocks::{Limit, Stamp};
@@ -24,8 +18,6 @@ use smt_types::batch::Batch;
 use smt_types::vote::{Certificate, Vote};
 use smt_types::{BatchNumber, Bitmap, Canonical, Digest, Epoch, PaymentId, Slot};
 
-/// The maximum number of epochs for which a batch stays live after its cut, waiting for a quorum of
-/// applied records.
 pub(super) const KEEP_FOR_RECEIPTS: u64 = 16;
 
 /// Limits how many batches of other gateways stay live only to await applied records. Together they
@@ -36,10 +28,8 @@ pub(super) const KEEP_FOR_RECEIPTS: u64 = 16;
 const ROOM_DIVISOR: usize = 16;
 
 impl Certify {
-    /// Updates each live batch's record of the slots that cuts have passed.
     pub(crate) fn note_passed(&mut self, cx: &Cx<'_>) {
         for state in self.batches.values_mut() {
-            // If cuts include all of the batch's payments, no payer has to be looked up.
             if state.decided.is_full() {
                 state.passed.join(&state.decided);
             } else {
@@ -68,23 +58,20 @@ impl Certify {
                 && !(0..state.count()).any(|index| !state.passed.get(index) && pins_batch(index)))
     }
 
-    /// Evicts the batches that are no longer needed, and the slots that no live batch names.
-    /// `decided` is the epoch of the newest cut. `has_prepared` tells whether we have voted to
-    /// prepare a value for the following cut.
+    /// Evicts the batches that are no longer needed. `decided` is the epoch of the newest cut.
+    /// `has_prepared` tells whether we have voted to prepare a value for the following cut.
     ///
     /// The caller must end the current `Replica::step` before another batch becomes live. Eviction
     /// moves locks to the store, and a step cannot read its own writes, so the replica could
     /// otherwise vote without seeing those locks.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, has_prepared: bool) {
-        // `done` collects the batches to evict. `waiting` collects the batches that only await
-        // applied records, and that are evicted too if they take too much room. Our own batches are
-        // exempt from that.
+        // The batches that only await applied records are evicted too if they take too much room.
+        // Our own batches are exempt from that.
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
         let evictable =
             self.batches.iter().filter(|(_, state)| self.is_evictable(cx, state, has_prepared));
         for (digest, state) in evictable {
             let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
-            // `finals` has the payments with a quorum of applied records.
             if kept_long || state.applied_bits().is_subset(&state.finals) {
                 done.push(*digest);
             } else if state.batch.header.gateway != cx.me().replica {
@@ -103,14 +90,12 @@ impl Certify {
         for digest in done {
             self.forget_batch(cx, digest, decided);
         }
-        // Drop the contested slots that no cut will decide soon.
         self.forget_contests(cx);
-        // Our next batch may have been waiting for room in the window, so try to make it now.
+        // Our next batch may have been waiting for room in the window.
         self.flush_if_delayed(cx);
         self.expire_pending_receipts(cx, decided);
     }
 
-    /// Evicts one batch from memory, and moves its locks on open slots to the store.
     fn forget_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, decided: Epoch) {
         let Some(state) = self.batches.remove(&digest) else { return };
         let header = &state.batch.header;
@@ -122,13 +107,11 @@ impl Certify {
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
         self.locks.store(cx, &state);
-        // This only loads the slots into the CPU cache.
         self.slots.prefetch_values(&state.slots, SlotState::touch);
         for (index, (slot, id)) in (0u16..).zip(state.slots.iter().zip(&state.ids)) {
             let Some(entry) = self.slots.get_mut(slot) else { continue };
             entry.positions.retain(|other| *other != (*id, digest, index));
             entry.certified_at = entry.certified_at.filter(|(other, _)| *other != digest);
-            // A slot stays in memory only while a live batch names it.
             if entry.positions.is_empty() {
                 self.slots.remove(slot);
             }
@@ -156,14 +139,11 @@ impl Certify {
         {
             pending.in_batch = false;
         }
-        // Queue the payer, so that our next batch takes those of its payments that are ready.
         self.line_up(cx, slot.payer);
     }
 
-    /// Restores the live batches from the store at startup.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
-        // Schedule retries of the locked payments whose batches were evicted.
         self.locks.restore(cx);
         for (key, value) in stored::rows(cx.reader, Column::Live, &[], &[]) {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
@@ -171,8 +151,7 @@ impl Certify {
             let Some((batch, vote)) = stored::batch(cx.reader, &digest) else { continue };
             let is_current = batch.header.committee == cx.id.committee.digest();
             if !is_current && !planted(Bug::CountOldCertificates) {
-                // The batch is of an earlier committee, so it does not become live. Its payments
-                // with open slots can return to the mempool.
+                // A batch of an earlier committee does not become live.
                 self.restore_closed(cx, digest, batch, vote.is_some());
             } else if let Ok(Some(taken)) = Canonical::from_bytes(&value, value.len()) {
                 self.await_receipts(cx, batch.header, taken, true);
@@ -182,7 +161,7 @@ impl Certify {
         }
         self.shelf.restore(cx);
         // Our batch numbers continue after the highest that was ever used, even by an evicted
-        // batch. After the last possible number, `open_batch` makes no further batch.
+        // batch.
         let newest = cx.newest_number(me);
         self.next_number = newest.map_or(BatchNumber(0), |number| number.next().unwrap_or(number));
         // Advance the clocks past the stamp of our newest batch, so that our next stamp is higher.
@@ -198,19 +177,15 @@ impl Certify {
         }
     }
 
-    /// Makes a batch live again, with our `vote` and its stored certificates and applied records.
     fn restore_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch, vote: Option<Vote>) {
         let me = cx.me().replica;
         let header = batch.header.clone();
         // If a gateway has signed several batches with one number, only the one stored under that
         // number may ever get our vote.
         let is_first = cx.numbered(header.gateway, header.number) == Some(digest);
-        // Advance our clocks past the batch's stamp. `limit` selects how far ahead of our wall
-        // clock the stamp may be, which depends on whether we have issued it ourselves.
         let limit = if header.gateway == me { Limit::Own } else { Limit::Merge };
         cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
         let payments = BatchPayments::of(&batch.payments);
-        // Put the batch into memory, and index its payments by slot.
         self.make_live(cx, batch, payments, digest);
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);
@@ -218,7 +193,6 @@ impl Certify {
             state.voted = true;
         }
         if let Some(vote) = vote {
-            // Lock the slots of the payments that our vote has accepted.
             self.lock(cx, &digest, &vote.bits);
             // The voter is not always `me`. A replica whose key has been replaced is a follower,
             // and the vote belongs to its former seat.
@@ -235,7 +209,6 @@ impl Certify {
                 }
             }
             let quorum = cx.id.committee.quorum();
-            // A payment is final if a quorum of the applied records names it.
             state.finals = Bitmap::at_least(
                 state.count(),
                 quorum,
@@ -247,7 +220,6 @@ impl Certify {
                 self.merge_vote(cx, vote);
             }
         }
-        // Count the votes, and queue the certified payments to be applied.
         self.recount(cx, digest);
     }
 }
@@ -262,8 +234,8 @@ pub(super) fn evict(
     taken: &Bitmap,
     decided: Epoch,
 ) {
-    let notes = if taken.is_empty() { Column::Unused } else { Column::Forgotten };
-    cx.effects.writes.extend(stored::forget(notes, &batch.header, decided));
+    let column = if taken.is_empty() { Column::Unused } else { Column::Forgotten };
+    cx.effects.writes.extend(stored::forget(column, &batch.header, decided));
     let bytes = |bits: &Bitmap| -> usize {
         bits.iter().filter_map(|index| borsh::object_length(batch.payment(index)?).ok()).sum()
     };

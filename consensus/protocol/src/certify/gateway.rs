@@ -1,24 +1,16 @@
 //! The gateway's role: it admits clients' payments to its mempool, batches them, collects votes,
 //! and retries the payments that missed their quorum (protocol.md 3.1 to 3.3).
 //!
-//! A payment usually takes this path:
-//!
-//! 1. `on_submit` checks the payment and puts it into the mempool.
-//! 2. `on_flush_timer` *flushes* the mempool: it batches the payments that are ready, and sends the
-//!    batches to the voters.
-//! 3. `on_vote` counts the votes and distributes the certificate.
-//! 4. `Certify::settle` in `settle.rs` applies the payment, which then leaves the mempool.
-//!
-//! A payment is *held* while it is outside its payer's funded run (`mempool.rs`). If a payment
-//! waits too long, the gateway *gives it up*: it drops the payment and notifies the client.
+//! A payment passes through `on_submit`, `on_flush_timer`, `on_vote` and `Certify::settle`. It is
+//! [held](super::mempool) while it is outside its payer's funded run. If a payment waits too long,
+//! the gateway gives it up: it drops the payment and notifies the client.
 //!
 //! The mempool admits only about as many payments as it can process in a quarter of a second. A
 //! longer queue would delay every payment, and under sustained overload just as many would be
 //! refused.
 //!
-//! A voter *locks* a slot for the payment that it accepts. `self.slots` has the lock and the
-//! certified payment of each slot that occurs in a batch in memory. `cx.arm` starts a timer, whose
-//! handler is named after it: `Timer::Batch` runs `on_batch_timer`, and so on.
+//! See [`crate::certify`] for the states of a slot. `cx.arm` starts a timer, whose handler is named
+//! after it: `Timer::Batch` runs `on_batch_timer`, and so on.
 
 use super::mempool::{Funds, Pending};
 use super::thrifty::Spared;
@@ -48,15 +40,13 @@ const RESENDS: u32 = 8;
 /// answering, in microseconds.
 const RESEND_DELAY_US_MAX: u64 = 3_200_000;
 
-/// Each unanswered batch delays our next batch. At most this many batches are counted.
+/// Each unanswered batch, up to this many, delays our next batch.
 const UNANSWERED_COUNTED_MAX: usize = 64;
 
-/// A payment for the next batch, with its id and slot.
 type Chosen = (SignedPayment, PaymentId, Slot);
 
 impl Certify {
-    /// Handles a payment that a client submits. This is idempotent: a payment that is already known
-    /// is answered with its current stage.
+    /// Submitting is idempotent: a known payment is answered with its current stage.
     pub(crate) fn on_submit(
         &mut self,
         cx: &mut Cx<'_>,
@@ -71,12 +61,9 @@ impl Certify {
                 Stage::Received
             }),
         };
-        // `token` identifies the client's request.
         cx.out(Effect::Reply(token, id, answer));
     }
 
-    /// Returns the stage that a payment has reached as far as this replica knows, or `None` if the
-    /// payment is unknown.
     pub(crate) fn stage_of(
         &self,
         reader: &dyn Reader,
@@ -87,7 +74,6 @@ impl Certify {
         // A payment can be in a cut only if its seq is below the payer's next seq as of the newest
         // cut. Checking this first means that only late resubmissions cost a disk read.
         let is_passed = slot.seq < ledger.cut_seq(&slot.payer);
-        // `joined` looks the payment up among those that cuts have included.
         if is_passed && self.index.joined(reader, id).is_some() {
             return Some(Stage::Snapshotted);
         }
@@ -103,8 +89,6 @@ impl Certify {
         self.mempool.get(slot).filter(|pending| pending.id == *id).map(|_| Stage::Received)
     }
 
-    /// Checks whether a payment may enter the mempool, given this replica's state. The payment's
-    /// signature has been verified already.
     pub(super) fn admit(
         &self,
         cx: &Cx<'_>,
@@ -148,15 +132,12 @@ impl Certify {
         let qualifies_for_reserve = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
         let is_full = self.mempool.room(max) == 0
             && !(qualifies_for_reserve() && self.mempool.has_reserve_for(&slot.payer, max));
-        // Held payments have a lower limit of their own, which `may_hold` checks.
         if is_full || (!self.mempool.may_hold(max) && is_held()) {
             return Err(Reject::Overloaded { held: self.mempool.len() });
         }
         Ok(())
     }
 
-    /// Returns why a payment at an unused seq cannot get our vote, or a quorum, because of its
-    /// request id.
     fn spent_id(
         &self,
         cx: &Cx<'_>,
@@ -175,7 +156,7 @@ impl Certify {
         })
     }
 
-    /// Puts an admitted payment into the mempool. It is not batched before `not_before`.
+    /// Puts an admitted payment into the mempool, to be batched no earlier than `not_before`.
     pub(super) fn enqueue(
         &mut self,
         cx: &mut Cx<'_>,
@@ -188,8 +169,7 @@ impl Certify {
         let pending =
             Pending { payment, id, since, not_before, tries: 0, in_batch: false, refused_by };
         let wait = cx.id.params.hold_us;
-        // One timer serves the first checks of all payments. It is armed already if any payment
-        // awaits that check.
+        // One timer serves the first checks of all payments.
         if self.mempool.first_wait().is_none() {
             cx.arm(wait, Timer::Waits);
         }
@@ -214,8 +194,7 @@ impl Certify {
     }
 
     /// Updates a payer's funded run and queues the payer for the next flush, because its account or
-    /// its payments have changed. Also schedules a retry of the payer's locked payments that have
-    /// moved to the store (`locks.rs`).
+    /// its payments have changed.
     pub(crate) fn line_up(&mut self, cx: &mut Cx<'_>, payer: Address) {
         self.locks.wake_if_sleeping(cx, payer);
         if !self.mempool.has(&payer) {
@@ -247,7 +226,6 @@ impl Certify {
         let mut own = numbers.filter_map(|(_, digest)| self.batches.get(digest)).peekable();
         let Some(newest_at) = own.peek().map(|state| state.opened_at) else { return 0 };
         let is_full = self.mempool.fresh >= usize::from(params.batch_max);
-        // A batch is `returned` once its uncertified payments have gone back to the mempool.
         let open = own.take_while(|state| {
             !is_full && !state.returned && state.votes.voters() < cx.id.committee.quorum()
         });
@@ -257,28 +235,23 @@ impl Certify {
         for_answers.max(for_room).saturating_sub(cx.now.abs_diff(newest_at))
     }
 
-    /// Schedules the next flush for `wait` microseconds from now, replacing any earlier schedule.
     fn flush_in(&mut self, cx: &mut Cx<'_>, wait: u64) {
         cx.rearm(&mut self.flush_at, Some(wait), Timer::Flush);
     }
 
-    /// Moves a scheduled flush forward to now, because the reason for its delay may be gone.
     pub(crate) fn flush_if_delayed(&mut self, cx: &mut Cx<'_>) {
         if self.flush_at.is_some() {
             self.flush_in(cx, 0);
         }
     }
 
-    /// Makes and sends batches of the payments that are ready, unless the next batch has to wait.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
-        // Ignore a timer whose schedule has been replaced.
         if self.flush_at.is_none_or(|due| due > cx.now) {
             return;
         }
         self.flush_at = None;
         if !cx.is_working() || self.is_window_full(cx, cx.me().replica) {
-            // Try again later, when this replica may vote or cuts have made room in the window. If
-            // the mempool fills up meanwhile, clients get `overloaded`.
+            // Try again later, when this replica may vote or cuts have made room in the window.
             let wait = cx.id.params.ask_us;
             self.flush_in(cx, wait);
             return;
@@ -305,12 +278,11 @@ impl Certify {
         if !payments.is_empty() {
             self.open_batch(cx, payments);
         }
-        // Apply any payments that have become applicable, and sign applied records for them.
         self.settle(cx);
     }
 
-    /// Appends up to `room` of the payer's payments that are ready to `batch`, in seq order.
-    /// Returns whether more were ready than fitted.
+    /// Appends up to `room` of the payer's ready payments to `batch`, in seq order. Returns whether
+    /// more were ready than fitted.
     fn take_ready_payments(
         &mut self,
         cx: &mut Cx<'_>,
@@ -324,8 +296,6 @@ impl Certify {
         let mut taken = BTreeSet::new();
         loop {
             let slot = Slot { payer, seq: next };
-            // A slot is forked if two payments are certified there, and frozen while a cut is
-            // deciding between two payments.
             let is_taken = self.slots.get(&slot).is_some_and(|e| e.certified.is_some() || e.forked);
             if is_taken || self.is_frozen(&slot) {
                 break;
@@ -341,7 +311,7 @@ impl Certify {
                 return true;
             }
             // No voter would accept a second payment with one id, so it would fill the batch for
-            // free. An id that was used before the payment arrived has been checked by `admit`.
+            // free.
             let (id, used) = (pending.payment.payment.request, pending.payment.payment.used_id());
             let is_repeated =
                 !id.is_nil() && (taken.contains(&id.revoked()) || !taken.insert(used));
@@ -393,11 +363,9 @@ impl Certify {
         let digest = header.digest();
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
-        // Put the batch into the window, and index its payments by slot.
         self.make_live(cx, batch, BatchPayments { ids, slots, are_verified: true }, digest);
         self.vote_on(cx, digest, me);
         if let Some(request) = self.vote_request(cx, &digest) {
-            // In a triad, this may ask only the faster of the two peers (`thrifty.rs`).
             self.ask_voters(cx, digest, request);
         }
         if let Some(state) = self.batches.get_mut(&digest) {
@@ -412,8 +380,6 @@ impl Certify {
         self.answer_us.saturating_mul(4).min(RESEND_DELAY_US_MAX).max(cx.wait_us(Wait::Batch))
     }
 
-    /// Returns the message that asks for votes on one of our batches. In a triad it carries our own
-    /// vote.
     pub(super) fn vote_request(&self, cx: &Cx<'_>, digest: &Digest) -> Option<Message> {
         let state = self.batches.get(digest)?;
         let own = state.votes.by(cx.me().replica).filter(|_| cx.id.is_pair_enough());
@@ -422,8 +388,8 @@ impl Certify {
     }
 
     /// Handles a vote on one of our batches. `advice` gives the voter's reasons for the payments
-    /// that it refused. Returns `true` if the batch is in memory. The caller then tries to advance
-    /// the cut in progress, which may have been waiting for this vote.
+    /// that it refused. Returns `true` if the batch is in memory, so that the cut in progress may
+    /// have been waiting for this vote.
     pub(crate) fn on_vote(
         &mut self,
         cx: &mut Cx<'_>,
@@ -435,19 +401,15 @@ impl Certify {
             cx.ignore(Ignored::NoBatch);
             return false;
         };
-        // Update the moving average of the time that voters take to answer.
         if state.opened_at > 0 && state.certified.is_empty() {
             let took = cx.now.saturating_sub(state.opened_at);
             self.answer_us = self.answer_us.saturating_mul(7).saturating_add(took) / 8;
         }
         let was_open = !state.certified.is_full();
-        // Add the vote to the batch, and find the payments that are newly certified.
         self.merge_vote(cx, vote);
         self.recount(cx, digest);
         self.flush_if_delayed(cx);
         if was_open && voter != cx.me().replica {
-            // If the batch is fully certified now, remember this voter as the fastest. If it is
-            // not, also ask the replica of a triad that we have not asked yet.
             self.note_answer(cx, digest, voter);
         }
         for (index, refusal) in advice {
@@ -461,7 +423,6 @@ impl Certify {
             if let VoteRefusal::Locked(other) = refusal
                 && other.payment.slot() == slot
             {
-                // The voter has locked another payment. Record it, which makes the slot contested.
                 if self.learn_rival(cx, voter, *other) {
                     self.note_contested(cx, slot);
                 }
@@ -479,8 +440,7 @@ impl Certify {
         true
     }
 
-    /// Records that `voter` has refused a payment because of its request id. Once the other voters
-    /// are too few for a quorum, gives the payment up.
+    /// Gives a payment up once so many voters have refused its request id that no quorum is left.
     fn note_spent_id(&mut self, cx: &mut Cx<'_>, voter: ReplicaIndex, slot: Slot, id: PaymentId) {
         let Some(pending) = self.mempool.get_mut(&slot).filter(|pending| pending.id == id) else {
             return;
@@ -501,15 +461,12 @@ impl Certify {
         self.line_up(cx, slot.payer);
     }
 
-    /// After `voter` has answered one of our batches, sends the certificate to the replicas that
-    /// may not know of all certified payments.
+    /// Sends the certificate to the replicas that may not know of all certified payments.
     fn distribute_certificate(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         let me = cx.me().replica;
         let Some(state) = self.batches.get_mut(&digest) else { return };
-        // `sent` has the certified payments that we have announced before.
         let is_new = !state.certified.is_subset(&state.sent);
         state.sent.join(&state.certified);
-        // In a committee larger than a triad, the voters need the certificate from us.
         if !cx.id.is_pair_enough() {
             if is_new && let Some(certificate) = self.certificate(&digest) {
                 cx.broadcast(Message::Certificate(Box::new(certificate)));
@@ -518,8 +475,7 @@ impl Certify {
         }
         // In a triad, two votes are a certificate, and a voter has its own vote and ours. So a
         // voter already knows that the payments which we both accepted are certified. It needs our
-        // certificate only if further payments are certified. The batch timer takes care of voters
-        // that have not answered.
+        // certificate only if further payments are certified.
         let Some(own) = state.votes.by(me) else { return };
         let lacks = |part: &&VotePart| {
             let knows = part.bits.both(&own.bits);
@@ -536,8 +492,6 @@ impl Certify {
         }
     }
 
-    /// Returns the payments of one of our batches that missed their quorum to the mempool, to be
-    /// retried with exponential backoff.
     fn return_uncertified(&mut self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get_mut(digest) else { return };
         if state.returned {
@@ -563,8 +517,8 @@ impl Certify {
         }
     }
 
-    /// Handles the timeout of one of our batches. Retransmits it to the replicas that have not
-    /// voted or applied, and retries the payments that missed their quorum.
+    /// Retransmits one of our batches to the replicas that have not voted or applied, and retries
+    /// the payments that missed their quorum.
     pub(crate) fn on_batch_timer(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let (me, committee) = (cx.me().replica, &cx.id.committee);
         let Some(state) = self.batches.get_mut(&digest) else { return };
@@ -604,8 +558,7 @@ impl Certify {
         cx.arm(self.resend_delay_us(cx).saturating_mul(times), Timer::Batch(digest));
     }
 
-    /// Runs the first check of each payment that has now been in the mempool for `hold_us`, and
-    /// rearms the timer for the next payment. Later checks have a timer per payment.
+    /// Runs the first check of each payment that has been in the mempool for `hold_us`.
     pub(crate) fn on_waits_timer(&mut self, cx: &mut Cx<'_>) {
         while let Some(slot) = self.mempool.pop_ended_wait(cx.now) {
             self.on_pending_timer(cx, slot);
@@ -663,19 +616,15 @@ impl Certify {
         }
     }
 
-    /// Removes a payment from the mempool and reports why: its slot is void or has gone to another
-    /// payment, or it has waited too long.
     pub(crate) fn give_up(&mut self, cx: &mut Cx<'_>, slot: &Slot, reject: Reject) {
         if let Some(Pending { id, payment, .. }) = self.mempool.remove(slot) {
             cx.event(Event::GaveUp { id, payment: Box::new(payment), reject });
         }
     }
 
-    /// Removes the mempool's payment at `slot`, where payment `id` has been applied. If the removed
-    /// payment is a different one, it is reported as given up.
+    /// Removes the mempool's payment at `slot`, and reports it as given up unless it is `id`.
     pub(crate) fn remove_from_mempool(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId) {
         let Some(Pending { id: queued, payment, .. }) = self.mempool.remove(slot) else { return };
-        // The rate of these departures determines how many payments the mempool admits.
         self.mempool.departures.count(cx.now);
         if queued != *id {
             let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;

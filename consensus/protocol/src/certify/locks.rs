@@ -1,9 +1,8 @@
 //! Keeps a voter's locks, and retries the locked payments that get no certificate (protocol.md
 //! 5.1).
 //!
-//! A voter that accepts a payment *locks* its slot, and accepts no other payment there. The lock
-//! cannot time out, because a certificate may exist that the voter has not seen. It lasts until a
-//! cut *passes* the slot, that is, moves the payer's next seq beyond it.
+//! A [lock](crate::certify) cannot time out, because a certificate may exist that the voter has not
+//! seen. It lasts until a cut passes the slot.
 //!
 //! Usually the certificate arrives at once. If it does not, the payment's gateway may have crashed.
 //! The voter then *wakes* the payer. While a payer is *awake*, a timer (`Timer::Relock`) puts its
@@ -16,10 +15,6 @@
 //!
 //! The store holds at most 1,024 locks of a payer, which is the size of a batch. That is because a
 //! vote accepts only consecutive seqs that begin at the payer's next seq.
-//!
-//! `Wait::Lock` is how long a voter waits for a certificate. `jitter` varies a delay by up to a
-//! quarter, seeded by a digest, so that the replicas' timers do not all fire together.
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::context::{Cx, Timer};
@@ -33,10 +28,8 @@ use smt_types::report::MAX_CONTESTED;
 use smt_types::{Address, Bitmap, Digest, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::BTreeMap;
 
-/// The payers with locks that have not got a certificate in time.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Locks {
-    /// Payers that have locks in the store.
     stored: Table<Address, ()>,
     /// The payers that are awake. The value is the payer's next seq when the retries began, so the
     /// distance from it is the number of payments that have succeeded since. It is reset when a cut
@@ -49,7 +42,6 @@ pub(crate) struct Locks {
 }
 
 impl Locks {
-    /// Finds the payers with locks in the store at startup, and wakes them.
     pub(super) fn restore(&mut self, cx: &mut Cx<'_>) {
         let mut from = Slot { payer: Address::default(), seq: Seq(0) };
         while let Some(Slot { payer, .. }) = stored::next_lock(cx.reader, &from) {
@@ -60,8 +52,6 @@ impl Locks {
         }
     }
 
-    /// Returns the payment that is locked at `slot` in the store. It reads the store only for
-    /// payers that have locks there.
     pub(super) fn stored_payment(&self, reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
         self.has_stored(&slot.payer).then(|| stored::lock(reader, slot)).flatten()
     }
@@ -83,30 +73,28 @@ impl Locks {
         }
     }
 
-    /// Wakes a payer that has locks in the store. Call it when the payer's seq or balance changes,
-    /// because a locked payment may then be ready.
+    /// Call this when the payer's seq or balance changes, because a locked payment may then be
+    /// ready.
     pub(crate) fn wake_if_sleeping(&mut self, cx: &mut Cx<'_>, payer: Address) {
         if self.has_stored(&payer) {
             self.wake(cx, payer);
         }
     }
 
-    /// Records that a cut has voided a slot of this payer. The payer's later slots are probably
-    /// contested too, so its locked payments are retried one at a time again.
+    /// After a void slot, the payer's later slots are probably contested too, so its locked
+    /// payments are retried one at a time again.
     pub(crate) fn note_void(&mut self, payer: &Address, next: Seq) {
         if let Some(since) = self.awake.get_mut(payer) {
             *since = next;
         }
     }
 
-    /// Returns when we gave a locked payment up because voters refuse its request id, if we did.
     pub(super) fn refused_at(&self, payer: &Address, id: &PaymentId) -> Option<u64> {
         self.refused.get(payer).filter(|(_, refused, _)| refused == id).map(|(.., at)| *at)
     }
 
-    /// Marks a payer as awake, so that the next relock timer retries its locked payments.
     fn wake(&mut self, cx: &mut Cx<'_>, payer: Address) {
-        // One timer serves all awake payers, so only the first of them arms it.
+        // One timer serves all awake payers.
         if self.awake.is_empty() {
             cx.arm(cx.id.jitter(&Digest(payer.0), cx.wait_us(Wait::Lock) / 2), Timer::Relock);
         }
@@ -134,8 +122,6 @@ impl Locks {
 }
 
 impl Certify {
-    /// Locks the slots of the payments that our vote accepts, and arms a timer in case they get no
-    /// certificate.
     pub(crate) fn lock(&mut self, cx: &mut Cx<'_>, digest: &Digest, bits: &Bitmap) {
         let Some(state) = self.batches.get_mut(digest).filter(|_| !bits.is_empty()) else { return };
         state.locked.join(bits);
@@ -145,9 +131,8 @@ impl Certify {
         cx.arm(cx.id.jitter(digest, cx.wait_us(Wait::Lock)), Timer::Locks(*digest));
     }
 
-    /// Handles the timeout of a batch's locks. Requests the certificate if a locked payment still
-    /// lacks one, and wakes the payers whose locked payments are not applied yet. Also broadcasts
-    /// our applied record if its payments are not final yet.
+    /// Requests the certificate if a locked payment of the batch still lacks one, and wakes the
+    /// payers whose locked payments are not applied yet.
     pub(crate) fn on_locks_timer(
         &mut self,
         cx: &mut Cx<'_>,
@@ -158,7 +143,6 @@ impl Certify {
         let Some(state) = self.batches.get(&digest) else { return };
         let open = state.locked.without(&state.applied_here).without(&state.passed);
         if !open.is_subset(&state.certified) {
-            // This schedules a request to the peers for the batch and its certificate.
             fetcher.hint(cx, cx.me().replica, digest);
         }
         open.iter()
@@ -166,8 +150,6 @@ impl Certify {
             .for_each(|(_, _, slot)| self.locks.wake(cx, slot.payer));
     }
 
-    /// Retries the locked payments of all awake payers, and lets the payers with nothing left to do
-    /// sleep. Rearms the timer if any payer stays awake.
     pub(crate) fn on_relock_timer(&mut self, cx: &mut Cx<'_>) {
         let mut awake = self.locks.awake.clone();
         awake.retain(|payer, since| self.retry_locked(cx, *payer, *since));
@@ -215,8 +197,6 @@ impl Certify {
                 break;
             }
             (left, stays_awake) = (rest, true);
-            // `admit` runs the mempool's usual checks. The time 0 lets the payment be batched at
-            // once.
             if self.mempool.get(&slot).is_none() && self.admit(cx, &payment, &id, slot).is_ok() {
                 self.enqueue(cx, payment, id, slot, 0);
                 // Use the longest retry delay, because every voter retries this payment and no
@@ -230,15 +210,14 @@ impl Certify {
         stays_awake
     }
 
-    /// Stops retrying our lock at `slot` if a voter has refused the request id of its payment. Call
-    /// it before that payment is given up.
+    /// Stops retrying our lock at `slot` if a voter has refused its request id. Call it before the
+    /// payment is given up.
     pub(super) fn stop_retrying_if_refused(&mut self, cx: &mut Cx<'_>, slot: Slot) {
         let refused = self.mempool.get(&slot).filter(|pending| !pending.refused_by.is_empty());
         if let Some(pending) = refused
             && self.locked_payment(cx.reader, &slot).is_some_and(|(_, id)| id == pending.id)
         {
             self.locks.refused.insert(slot.payer, (slot.seq, pending.id, cx.now));
-            // The relock timer drops the record once the payer's seq has moved on.
             self.locks.wake(cx, slot.payer);
         }
     }
@@ -258,7 +237,6 @@ impl Certify {
         contested.iter().filter_map(run).collect()
     }
 
-    /// Returns the payment that is locked at a slot, in memory or in the store.
     fn locked_payment(
         &self,
         reader: &dyn Reader,

@@ -1,8 +1,6 @@
 //! The gateway's mempool: the payments that it has admitted and not yet applied, by payer and seq.
-//! `gateway.rs` adds the payments and makes batches of them.
 //!
-//! The *line* is a FIFO queue of the payers that may have payments ready for a batch. The gateway
-//! serves the payers in that order.
+//! The *line* is a FIFO queue of the payers that may have payments ready for a batch.
 //!
 //! A payer's *funded run* is its payments here from its next seq on, as far as they have no gap and
 //! its balance covers them all. Every other payment is *held*. Held payments may never pay a fee,
@@ -10,8 +8,6 @@
 //!
 //! The mempool's capacity adapts to how fast it drains. In all methods, `max` is the configured
 //! upper limit of that capacity.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::planted::{Bug, planted};
 use crate::table::Table;
@@ -20,24 +16,18 @@ use smallvec::SmallVec;
 use smt_types::{Address, Amount, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot};
 use std::collections::{BTreeSet, VecDeque};
 
-/// A payment in the mempool.
 #[derive(Clone, Debug)]
 pub(crate) struct Pending {
     pub(crate) payment: SignedPayment,
     pub(crate) id: PaymentId,
     /// When the payment arrived, or was last found waiting behind other payments of its payer.
     pub(crate) since: u64,
-    /// The earliest time at which the payment may be batched again.
     pub(crate) not_before: u64,
-    /// How often the payment has missed its quorum. It determines the backoff before a retry.
     pub(crate) tries: u32,
-    /// Whether the payment is in one of our batches that is still collecting votes.
     pub(crate) in_batch: bool,
-    /// The voters that have refused the payment because of its request id.
     pub(crate) refused_by: BTreeSet<ReplicaIndex>,
 }
 
-/// The state of a payer that determines its funded run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Funds {
     pub(crate) next_seq: Seq,
@@ -75,31 +65,25 @@ impl Run {
     }
 }
 
-/// One payer's payments, in ascending order of seq. There are usually few, and most are added at
-/// the end.
+/// One payer's payments, in ascending order of seq.
 #[derive(Clone, Debug, Default)]
 struct Queue {
     waiting: SmallVec<[(Seq, Pending); 1]>,
     /// The funded run, which is a prefix of `waiting`.
     run: Run,
-    /// Whether the payer is in the line.
     in_line: bool,
 }
 
 impl Queue {
-    /// Returns `Ok` with the index of the payment at `seq`, or `Err` with the index to insert it
-    /// at.
     fn position(&self, seq: Seq) -> Result<usize, usize> {
         self.waiting.binary_search_by_key(&seq, |(seq, _)| *seq)
     }
 
-    /// Replaces the run, and updates `funded`, the number of payments in all payers' runs.
     fn set_run(&mut self, run: Run, funded: &mut usize) {
         *funded = funded.saturating_sub(self.run.count).saturating_add(run.count);
         self.run = run;
     }
 
-    /// Returns the longest prefix of the run that `fits`.
     fn shortened(&self, fits: impl Fn(Run) -> bool) -> Run {
         let (mut run, mut last) = (self.run, self.waiting.iter().take(self.run.count).rev());
         while let Some((_, pending)) = last.next().filter(|_| !fits(run)) {
@@ -120,34 +104,29 @@ pub const BURST_MAX: usize = 8_192;
 /// These extra places are called the reserve.
 pub const RESERVE: usize = 256;
 
-/// The length of the time windows in which a [`Rate`] counts payments, in microseconds.
-const WINDOW_US: u64 = 100_000;
+const PERIOD_US: u64 = 100_000;
 
 /// A moving average of payments per second, over the last few tenths of a second up to the newest
 /// payment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rate {
-    /// The number of the current time window: the time divided by `WINDOW_US`.
-    window: u64,
-    /// The number of payments in the current time window.
+    period: u64,
     counted: u64,
-    /// The payments per second before the current window.
     rate: u64,
 }
 
 impl Rate {
-    /// Counts one payment.
     pub(crate) fn count(&mut self, now: u64) {
-        let window = now / WINDOW_US;
-        if window != self.window {
-            // Average the old rate with that of the finished window, and halve the result for each
-            // empty window since.
-            let empty_windows = u32::try_from(window.saturating_sub(self.window).saturating_sub(1))
+        let period = now / PERIOD_US;
+        if period != self.period {
+            // Average the old rate with that of the finished period, and halve the result for each
+            // empty period since.
+            let empty_periods = u32::try_from(period.saturating_sub(self.period).saturating_sub(1))
                 .unwrap_or(u32::MAX);
-            let last_rate = self.counted.saturating_mul(1_000_000 / WINDOW_US);
+            let last_rate = self.counted.saturating_mul(1_000_000 / PERIOD_US);
             self.rate =
-                (self.rate.saturating_add(last_rate) / 2).checked_shr(empty_windows).unwrap_or(0);
-            (self.window, self.counted) = (window, 0);
+                (self.rate.saturating_add(last_rate) / 2).checked_shr(empty_periods).unwrap_or(0);
+            (self.period, self.counted) = (period, 0);
         }
         self.counted = self.counted.saturating_add(1);
     }
@@ -157,29 +136,24 @@ impl Rate {
     }
 }
 
-/// The mempool of one gateway.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Mempool {
     /// The number of payments that have arrived since the last batch and are not held.
     pub(crate) fresh: usize,
-    /// The rate at which payments leave the mempool because their slots are applied.
     pub(crate) departures: Rate,
     /// The committee's round trip. It affects the capacity, because payments stay in the mempool
     /// while their votes are in flight.
     pub(crate) round_trip: RoundTrip,
     payers: Table<Address, Queue>,
-    /// The total number of payments, including held payments.
     payments: usize,
-    /// The number of payments in funded runs.
     funded: usize,
     /// The start and the end of the current busy period. It starts when a payment arrives and the
     /// mempool has only held payments or none. It ends with the newest arrival.
     busy: (u64, u64),
-    /// The payers that may have something to batch, first come, first served.
     line: VecDeque<Address>,
-    /// When each payment's *initial wait* ends, after which the gateway first checks whether to
-    /// retry it or give it up. The times ascend, because all payments wait equally long. Some of
-    /// these payments may have left the mempool already.
+    /// When each payment's initial wait ends, after which the gateway first checks whether to retry
+    /// it or give it up. The times ascend, because all payments wait equally long. Some of these
+    /// payments may have left the mempool already.
     waits: VecDeque<(u64, Slot)>,
 }
 
@@ -191,31 +165,26 @@ impl Mempool {
         self.room_beyond(max, 0)
     }
 
-    /// Returns whether the payer may use the reserve: it has no payment in the mempool, and the
-    /// reserve is not full.
     pub(crate) fn has_reserve_for(&self, payer: &Address, max: usize) -> bool {
         !self.has(payer) && self.room_beyond(max, RESERVE) > 0
     }
 
-    /// Returns whether there is room for another held payment. Held payments may never pay a fee,
-    /// so they get only half of `max`.
+    /// Returns whether there is room for another held payment. Held payments get only half of
+    /// `max`.
     pub(crate) fn may_hold(&self, max: usize) -> bool {
         self.payments.saturating_sub(self.funded) < max / 2
     }
 
-    /// Returns whether the payer has any payment here.
     pub(crate) fn has(&self, payer: &Address) -> bool {
         self.payers.get(payer).is_some_and(|queue| !queue.waiting.is_empty())
     }
 
-    /// Returns whether the payment at `slot` is in its payer's funded run.
     pub(crate) fn is_funded(&self, slot: &Slot) -> bool {
         let is_in_run =
             |queue: &Queue| queue.position(slot.seq).is_ok_and(|at| at < queue.run.count);
         self.payers.get(&slot.payer).is_some_and(is_in_run)
     }
 
-    /// Returns whether a new payment would be held.
     pub(crate) fn would_hold(&self, payer: &Address, new: &SignedPayment, funds: Funds) -> bool {
         let run = self.payers.get(payer).map(|queue| queue.run).unwrap_or_default();
         run.with(new, funds).is_none()
@@ -239,8 +208,6 @@ impl Mempool {
         held.rev().take(surplus).map(|(seq, _)| Slot { payer, seq: *seq }).collect()
     }
 
-    /// Returns how many more payments fit if the capacity is raised by `more`, which is either 0 or
-    /// the reserve.
     fn room_beyond(&self, max: usize, more: usize) -> usize {
         let wait_us = self.round_trip.wait_us(Wait::Queue);
         let drainable = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
@@ -260,7 +227,6 @@ impl Mempool {
             .min(max.saturating_add(more).saturating_sub(self.payments))
     }
 
-    /// Returns the number of payments.
     pub(crate) fn len(&self) -> usize {
         self.payments
     }
@@ -295,8 +261,8 @@ impl Mempool {
         self.waits.push_back((wait_until, slot));
     }
 
-    /// Removes and returns the payment at `slot`. If the payer is in the line, its empty queue
-    /// stays until `next_payer` reaches it.
+    /// Removes the payment at `slot`. If the payer is in the line, its empty queue stays until
+    /// `next_payer` reaches it.
     pub(crate) fn remove(&mut self, slot: &Slot) -> Option<Pending> {
         let queue = self.payers.get_mut(&slot.payer)?;
         let at = queue.position(slot.seq).ok()?;
@@ -314,7 +280,6 @@ impl Mempool {
         Some(pending)
     }
 
-    /// Puts a payer into the line if it has payments and is not there yet. Returns whether it did.
     pub(crate) fn line_up(&mut self, payer: Address) -> bool {
         let Some(queue) =
             self.payers.get_mut(&payer).filter(|queue| !queue.in_line && !queue.waiting.is_empty())
@@ -326,7 +291,6 @@ impl Mempool {
         true
     }
 
-    /// Takes the next payer out of the line.
     pub(crate) fn next_payer(&mut self) -> Option<Address> {
         let payer = self.line.pop_front()?;
         if let Some(queue) = self.payers.get_mut(&payer) {
@@ -338,13 +302,10 @@ impl Mempool {
         Some(payer)
     }
 
-    /// Returns when the earliest initial wait ends.
     pub(crate) fn first_wait(&self) -> Option<u64> {
         self.waits.front().map(|(at, _)| *at)
     }
 
-    /// Pops the slot of a payment whose initial wait has ended by `now`. The payment may have left
-    /// the mempool already.
     pub(crate) fn pop_ended_wait(&mut self, now: u64) -> Option<Slot> {
         let (at, _) = self.waits.front()?;
         if *at > now {

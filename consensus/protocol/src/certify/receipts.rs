@@ -1,11 +1,10 @@
-//! Completes the receipts of batches outside the window. A *receipt* consists of applied records
-//! signed by a quorum, and every payment in a cut needs one. There are two kinds of such batches:
+//! Completes the receipts of batches outside the window. Every payment in a cut needs a receipt.
+//! There are two kinds of such batches:
 //!
-//! - A cut has taken payments that this replica had only on its shelf. It signs them as applied
-//!   after the cut.
-//! - The batch's committee has *closed*, that is, handed the shard over to its successor
-//!   (protocol.md 10.2). Its votes, locks and certificates no longer count, so the payments that
-//!   are in no cut are batched again.
+//! - A cut has taken payments that this replica had only on its [shelf](super::shelf). It signs
+//!   them as applied after the cut.
+//! - The batch's committee has closed (protocol.md 10.2). Its votes, locks and certificates no
+//!   longer count, so the payments that are in no cut are batched again.
 
 use super::forget::{KEEP_FOR_RECEIPTS, evict};
 use super::settle::keep_applied;
@@ -31,8 +30,7 @@ fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
 }
 
 impl Certify {
-    /// Resets the state for the next committee, whose first epoch is `open_epoch`. The mempool, its
-    /// timer and the index of past payments are kept. Everything else is rebuilt from the store.
+    /// Resets the state for the next committee, whose first epoch is `open_epoch`.
     pub(crate) fn begin_committee(&mut self, cx: &mut Cx<'_>, open_epoch: Epoch) {
         let Certify { mempool, mut index, flush_at, .. } = std::mem::take(self);
         index.requests.undo(|_| true);
@@ -42,8 +40,7 @@ impl Certify {
 
     /// Returns the payments of a closed committee's batch to the mempool, except those whose slots
     /// a cut has already decided. The batch's gateway retries them at once. Other replicas retry
-    /// them after a delay, in case the gateway is gone. The batch is also recorded in
-    /// `pending_receipts`, so that its receipts can still be completed.
+    /// them after a delay, in case the gateway is gone.
     ///
     /// A replica adds the payments to its mempool only if it `has_voted` on the batch. If it has
     /// not voted, it may never have verified the payers' signatures.
@@ -57,19 +54,15 @@ impl Certify {
         let Excerpt { header, selected, bits, .. } = batch;
         if header.gateway == cx.me().replica {
             // Advance our clocks past the stamp of our own batch, because a replica must never
-            // issue a stamp twice. The clocks are already past the newest cut's stamp, but the
-            // batch's stamp can be higher.
+            // issue a stamp twice. The batch's stamp can be higher than the newest cut's.
             cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(header.lamport, header.dense));
         }
         let wait = if header.gateway == cx.me().replica {
             0
         } else {
-            // Wait about as long as a voter waits for a certificate. The jitter differs by replica,
-            // so that they do not all retry at once.
+            // The jitter differs by replica, so that they do not all retry at once.
             cx.id.jitter(&digest, cx.wait_us(Wait::Lock))
         };
-        // `admit` runs the mempool's usual checks. `Timer::Pending` makes this replica retry a
-        // payment once the wait is over.
         let mut passed = Bitmap::zeros(header.count);
         for (index, payment) in bits.iter().zip(selected.into_inner()) {
             let (slot, id) = (payment.payment.slot(), payment.payment.id());
@@ -113,7 +106,6 @@ impl Certify {
         self.unsigned.insert(digest);
     }
 
-    /// Signs and broadcasts the applied records that we owe for batches outside the window.
     pub(crate) fn sign_pending_receipts(&mut self, cx: &mut Cx<'_>) {
         if !cx.is_voting() {
             return;
@@ -152,18 +144,14 @@ impl Certify {
         }
     }
 
-    /// Returns requests for the batches that still lack applied records. These records have to be
-    /// fetched, because peers no longer retransmit them.
+    /// Applied records have to be fetched, because peers no longer retransmit them.
     pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
-        // `None` means that no particular replica is known to have the records.
         self.pending_receipts
             .iter()
             .filter(|(_, closed)| closed.lacks_receipts)
             .map(|(digest, _)| (Ask::Applied(*digest), None))
     }
 
-    /// Forgets the batches whose receipts have had their time. `decided` is the epoch of the newest
-    /// cut.
     pub(super) fn expire_pending_receipts(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         let expired = self.pending_receipts.extract_if(.., |_, batch| batch.until <= decided);
         for (digest, PendingReceipts { header, .. }) in expired {

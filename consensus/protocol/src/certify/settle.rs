@@ -1,19 +1,7 @@
-//! Counts votes, applies certified payments, and tracks their finality (protocol.md 3.1, 5.1).
+//! Counts votes, applies certified payments, and tracks their finality (protocol.md 3.1, 5.1). See
+//! [`crate::certify`] for the states of batches and slots.
 //!
-//! A payment with a quorum (q) of votes is *certified*. A replica applies it once it is the payer's
-//! next and is funded, and then signs an *applied record* for the batch. With q applied records the
-//! payment is *final*, and the records form its *receipt*. Votes and records have one bit per
-//! payment.
-//!
-//! A batch is *live* while it is in memory.
-//!
-//! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it.
-//!
-//! Certificates and applied records can arrive before their batch. `Fetcher::hint` then schedules a
-//! request for the batch, and returns a buffer that keeps these early records.
-//!
-//! `cx.ignore` only records why a message has changed nothing. `planted(..)` is false except in
-//! tests that switch on a deliberate bug.
+//! Certificates and applied records can arrive before their batch.
 
 use super::{BatchState, Certify, SlotState};
 use crate::context::Cx;
@@ -32,8 +20,8 @@ use std::collections::BTreeMap;
 impl Certify {
     /// Handles a certificate, which any node may have sent.
     ///
-    /// Returns `true` if the votes were added to a live batch. The caller then tries to advance the
-    /// cut, which may have been waiting for them.
+    /// Returns `true` if the votes were added to a live batch, so that the cut in progress may have
+    /// been waiting for them.
     pub(crate) fn on_certificate(
         &mut self,
         cx: &mut Cx<'_>,
@@ -60,7 +48,7 @@ impl Certify {
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
                 cx.ignore(Ignored::Unfit)
             }
-            // The batch was evicted. The sender may still lack our applied record.
+            // The batch was evicted, and the sender may still lack our applied record.
             Some(_) => {
                 cx.ignore(Ignored::Decided);
                 send_applied(cx, from, &digest);
@@ -81,7 +69,6 @@ impl Certify {
         false
     }
 
-    /// Adds the votes of a certificate to its live batch, and counts them.
     pub(crate) fn merge_certificate(&mut self, cx: &mut Cx<'_>, certificate: Certificate) {
         let digest = certificate.header;
         for vote in certificate.votes() {
@@ -90,7 +77,7 @@ impl Certify {
         self.recount(cx, digest);
     }
 
-    /// Adds one vote to its live batch. A second, different vote of the same voter is recorded as
+    /// Adds a vote to its live batch. A second, different vote of the same voter is recorded as
     /// evidence. It counts too, because peers may have certified payments with it.
     pub(crate) fn merge_vote(&mut self, cx: &mut Cx<'_>, vote: Vote) {
         if vote.replica == cx.me().replica {
@@ -112,13 +99,10 @@ impl Certify {
         state.votes.add(vote.into());
     }
 
-    /// Recounts the votes of a batch for each payment, and handles the payments that are newly
-    /// certified.
     pub(crate) fn recount(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let quorum = cx.id.committee.quorum();
         let Some(state) = self.batches.get_mut(&digest) else { return };
         let mut certified = count_bits(state, quorum);
-        // A payment also counts as certified if it is in a decided cut.
         certified.join(&state.decided);
         let fresh = certified.without(&state.certified);
         state.certified.join(&fresh);
@@ -126,17 +110,13 @@ impl Certify {
             return;
         }
         cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &state.votes));
-        // Have `settle` check whether the batch needs a new applied record.
         self.dirty.insert(digest);
         self.on_certified(cx, digest, &fresh);
     }
 
-    /// Records the newly certified payments `fresh` at their slots, and queues their payers so that
-    /// the payments are applied.
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
         let Some(state) = batches.get(&digest) else { return };
-        // Warm the CPU cache, unless the batch has only just been loaded, which did so already.
         if state.since < cx.now {
             state.prefetch(slots, cx.ledger);
         }
@@ -151,8 +131,7 @@ impl Certify {
                 }
                 Some(other) => {
                     // Two payments are certified at one slot, which is possible only with more
-                    // faulty replicas than the committee tolerates. Keep both as evidence, and stop
-                    // voting and applying at this slot.
+                    // faulty replicas than the committee tolerates.
                     entry.forked = true;
                     forks.push((slot, other, id));
                     continue;
@@ -164,7 +143,7 @@ impl Certify {
             payments.push((id, index));
         }
         if !payments.is_empty() {
-            // Notify waiting clients. The epoch is a placeholder, because none is known yet.
+            // The epoch is a placeholder, because none is known yet.
             cx.event(Event::Stages {
                 stage: Stage::Certified,
                 batch: digest,
@@ -184,7 +163,6 @@ impl Certify {
         loop {
             while let Some(payer) = self.work.pop_front() {
                 while self.apply_next(cx, payer) {}
-                // The payer's later payments in our mempool may now be ready for a batch.
                 self.line_up(cx, payer);
             }
             if self.dirty.is_empty() {
@@ -196,7 +174,7 @@ impl Certify {
         }
     }
 
-    /// Applies the payer's next payment if it is certified and funded. Returns whether it did.
+    /// Applies the payer's next payment if it is certified and funded, and returns whether it did.
     fn apply_next(&mut self, cx: &mut Cx<'_>, payer: Address) -> bool {
         let live = cx.ledger.account(&payer).unwrap_or_default();
         let slot = Slot { payer, seq: live.next_seq };
@@ -204,7 +182,6 @@ impl Certify {
         let Some(id) = entry.certified.filter(|_| !entry.forked && entry.applied.is_none()) else {
             return false;
         };
-        // A slot is frozen while a cut is deciding between two payments there.
         if self.is_frozen(&slot) {
             return false;
         }
@@ -226,7 +203,6 @@ impl Certify {
             Err(ApplyError::Seq { .. }) => return false,
         }
         self.index.requests.add_applied(&payer, payment.payment.used_id(), id);
-        // This marks each live batch with the payment as needing a new applied record.
         self.mark_applied(&slot, id);
         self.remove_from_mempool(cx, &slot, &id);
         if is_final {
@@ -236,7 +212,7 @@ impl Certify {
     }
 
     /// Credits the payee of a payment that is applied here and final, so that the payee can spend
-    /// the money. It does nothing for a payee in another shard.
+    /// the money.
     fn credit(&mut self, cx: &mut Cx<'_>, digest: &Digest, index: u16) {
         let Certify { batches, slots, .. } = self;
         let Some(payment) = batches.get(digest).and_then(|state| state.known(index)) else {
@@ -256,7 +232,6 @@ impl Certify {
         if self.unfunded.remove(&payee) {
             self.queue_for_apply(payee);
         }
-        // The money may also fund payments of the payee that wait in our mempool.
         self.line_up(cx, payee);
     }
 
@@ -336,9 +311,8 @@ impl Certify {
         }
     }
 
-    /// Handles an applied record from a peer. If the batch is live, the record counts towards
-    /// finality. If the batch has been evicted, the record is only stored for receipts. If the
-    /// batch is unknown, it is requested, unless the record is from a pruned epoch.
+    /// The record of a live batch counts towards finality, and that of an evicted batch is only
+    /// stored for receipts. An unknown batch is requested.
     pub(crate) fn on_applied(
         &mut self,
         cx: &mut Cx<'_>,
@@ -353,13 +327,8 @@ impl Certify {
         }
         if let Some(state) = self.batches.get(&applied.header) {
             if state.lacks(&applied.bits) {
-                // The peer has applied a payment that is neither certified nor applied here, so
-                // fetch the certificate.
                 fetcher.hint(cx, from.replica, applied.header);
             }
-            // In a triad, we may have sent this peer the proof of finality instead of asking for
-            // its vote. Its record then shows that part of that proof was lost, so reply with our
-            // own record, which completes the peer's quorum.
             self.answer_spared(cx, &applied);
             self.merge_applied(cx, applied);
             // Payments that have become final may have funded other certified payments.
@@ -381,9 +350,8 @@ impl Certify {
         }
     }
 
-    /// Adds an applied record to its live batch. For the payments that become final, this emits an
-    /// event and credits the payees. In a triad, a gateway then sends a final batch to the replica
-    /// that it did not ask to vote (`thrifty.rs`).
+    /// Adds an applied record to its live batch, and credits the payees of the payments that become
+    /// final.
     pub(super) fn merge_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
         let quorum = cx.id.committee.quorum();
         let digest = applied.header;
@@ -412,7 +380,6 @@ impl Certify {
         state.finals.join(&fresh);
         let credited = fresh.both(&state.applied_here);
         if !credited.is_empty() {
-            // Load the slots and the payees' accounts into the CPU cache.
             self.slots.prefetch_values(&state.slots, SlotState::touch);
             cx.ledger.prefetch(
                 &state.batch.payments.iter().map(|signed| signed.payment.payee).collect::<Vec<_>>(),
@@ -433,12 +400,10 @@ impl Certify {
         self.send_outcome_to_spared(cx, digest);
     }
 
-    /// Returns all known votes for a live batch, as a certificate.
     pub(crate) fn certificate(&self, digest: &Digest) -> Option<Certificate> {
         Some(self.batches.get(digest)?.votes.clone())
     }
 
-    /// Sends a batch with all votes known for it, unless the store has kept only a part of it.
     pub(crate) fn send_certificate(&self, cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
         let live = self.batches.get(digest).map(|state| state.batch.clone());
         let Some(batch) = live.or_else(|| stored::batch(cx.reader, digest)?.0.into_batch()) else {
@@ -452,8 +417,7 @@ impl Certify {
         }
     }
 
-    /// Checks a vote of ours that a peer has sent back. If the store lacks it, the store has lost
-    /// data, and this replica stops voting for good.
+    /// Stops voting for good if the store lacks a vote of ours that a peer has sent back.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &Vote) {
         // Look in memory first, because the store has the vote in one row with the whole batch.
         let live = self.batches.get(&vote.header).and_then(|s| s.votes.by(cx.me().replica));
@@ -473,8 +437,7 @@ impl Certify {
     }
 }
 
-/// Checks an applied record of ours that a peer has sent back. If the store lacks it and has not
-/// pruned it, this replica stops voting for good.
+/// Stops voting for good if the store lacks an applied record of ours that it has not pruned.
 pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     let mine = stored::applied_by(cx.reader, &applied.header, cx.me().replica);
     let is_deleted = if planted(Bug::RetireForDeletedRecord) {
@@ -489,8 +452,8 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     }
 }
 
-/// Stores an applied record of a batch that is not live, for use in receipts. It replaces the
-/// signer's stored record only if it extends the stored record. Returns whether it was stored.
+/// Stores an applied record of a batch that is not live, if it extends its signer's stored one.
+/// Returns whether it did.
 pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
     let known = stored::applied_by(cx.reader, &applied.header, applied.replica);
     let is_new = known.is_none_or(|known| extends(applied, &known));
@@ -500,20 +463,17 @@ pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
             stored::applied_key(&applied.header, applied.replica),
             applied,
         ));
-        // Tell the node that a receipt may have become complete.
         cx.event(Event::LateRecord);
     }
     is_new
 }
 
-/// Sends our stored applied record for a batch, if there is one.
 fn send_applied(cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
     if let Some(applied) = stored::applied_by(cx.reader, digest, cx.me().replica) {
         cx.send(to, Message::Applied(Box::new(applied)));
     }
 }
 
-/// Returns the payments of a batch that have a quorum of votes.
 fn count_bits(state: &BatchState, quorum: usize) -> Bitmap {
     let count = state.count();
     let enough = state.votes.voters() >= quorum;
@@ -539,10 +499,9 @@ fn extends(applied: &Applied, before: &Applied) -> bool {
 /// Returns the epoch by whose cut, at the latest, the final payment at `index` is in the shard's
 /// state.
 ///
-/// Each applied record carries its signer's *open epoch*, the first epoch for which the signer had
-/// not reported yet. The signer's report for that epoch will list the payment, unless an earlier
-/// cut includes it. A receipt uses the q records with the lowest open epochs among those that name
-/// the payment. The result is the highest of these q epochs.
+/// A signer's report for its [open epoch](Applied::open_epoch) will list the payment, unless an
+/// earlier cut includes it. A receipt uses the q records with the lowest open epochs among those
+/// that name the payment. The result is the highest of these q epochs.
 fn final_epoch<'a>(records: impl Iterator<Item = &'a Applied>, index: u16, quorum: usize) -> Epoch {
     let mut epochs: SmallVec<[Epoch; 9]> =
         records.filter(|record| record.bits.get(index)).map(|r| r.open_epoch).collect();

@@ -4,8 +4,6 @@
 //! replica that has named them, and puts them on its `Shelf`. The shelf accepts whatever a quorum
 //! has certified, regardless of windows, batch numbers and locks. So nothing that a Byzantine
 //! gateway does can keep a replica from verifying an honest report.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::Certify;
 use crate::context::Cx;
@@ -20,8 +18,8 @@ use smt_types::vote::Certificate;
 use smt_types::{BatchHeader, Bitmap, CutValue, Digest, Excerpt, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// The payments that were fetched for the cut in progress. They stay until that cut is executed. A
-/// replica neither votes on them nor applies them ahead of the cut.
+/// The *shelf*: the payments that were fetched for the cut in progress. A replica neither votes on
+/// them nor applies them ahead of the cut.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Shelf {
     batches: BTreeMap<Digest, Shelved>,
@@ -29,7 +27,6 @@ pub(crate) struct Shelf {
     used: BTreeMap<ReplicaIndex, usize>,
 }
 
-/// The shelved payments of one batch.
 #[derive(Clone, Debug)]
 struct Shelved {
     excerpt: Excerpt,
@@ -41,14 +38,12 @@ struct Shelved {
 }
 
 impl Shelf {
-    /// Reloads the shelf at startup.
     pub(super) fn restore(&mut self, cx: &Cx<'_>) {
         for (excerpt, votes) in stored::shelved(cx.reader) {
             self.add(cx, BatchPayments::of(&excerpt.selected), excerpt, votes);
         }
     }
 
-    /// Adds certified or decided payments to those that the shelf has of their batch.
     fn add(
         &mut self,
         cx: &Cx<'_>,
@@ -79,21 +74,18 @@ impl Shelf {
         *used <= room
     }
 
-    /// Returns the payments `bits` of a batch that are not on the shelf.
     pub(crate) fn lacking(&self, digest: &Digest, bits: &Bitmap) -> Bitmap {
         self.batches
             .get(digest)
             .map_or_else(|| bits.clone(), |known| bits.without(&known.excerpt.bits))
     }
 
-    /// Returns the number of payments on the shelf.
     pub(crate) fn len(&self) -> usize {
         self.batches.values().map(|shelved| shelved.excerpt.selected.len()).sum()
     }
 }
 
 impl Certify {
-    /// Returns the header of a batch in the window or on the shelf.
     pub(crate) fn header_of(&self, digest: &Digest) -> Option<&BatchHeader> {
         let live = self.batches.get(digest).map(|state| &state.batch.header);
         live.or_else(|| Some(&self.shelf.batches.get(digest)?.excerpt.header))
@@ -121,8 +113,6 @@ impl Certify {
             && entry.bits.is_subset(&open)
     }
 
-    /// Returns the payments that `entry` names and this replica has, each with its index in the
-    /// batch.
     pub(crate) fn payments_of<'a>(
         &'a self,
         entry: &BatchBits,
@@ -180,8 +170,8 @@ impl Certify {
         true
     }
 
-    /// Returns the copy of a batch from which to serve its payments `bits`, with the known votes.
-    /// A copy from the store needs no votes, because only payments of a decided cut come from there.
+    /// Returns the copy of a batch from which to serve its payments `bits`, with the known votes. A
+    /// copy from the store needs no votes, because only payments of a decided cut come from there.
     pub(crate) fn source_of(
         &self,
         cx: &Cx<'_>,

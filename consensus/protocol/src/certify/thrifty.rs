@@ -22,7 +22,6 @@ const PROBE_EVERY: u64 = 64;
 /// microseconds.
 const GRACE_US: u64 = 4_000;
 
-/// The replica that was not asked to vote on a batch of ours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Spared {
     /// The replica will be asked to vote at this time, unless the batch is final by then.
@@ -40,12 +39,9 @@ impl BatchState {
 }
 
 impl Certify {
-    /// Sends a new batch of ours to the fastest voter alone if possible, and otherwise to all
-    /// voters.
     pub(super) fn ask_voters(&mut self, cx: &mut Cx<'_>, digest: Digest, request: Message) {
         let Some(state) = self.batches.get_mut(&digest) else { return };
         // A batch with a single payment goes to both voters, so that the faster answer counts.
-        // `is_pair_enough` is true in a triad.
         let is_thrifty = cx.id.is_pair_enough()
             && state.count() > 1
             && !state.batch.header.number.0.is_multiple_of(PROBE_EVERY);
@@ -59,13 +55,10 @@ impl Certify {
         cx.send(cx.id.peer(voter), request);
         let wait = self.answer_us.saturating_mul(2).saturating_add(GRACE_US);
         state.spared = Some(Spared::Until(other, cx.now.saturating_add(wait)));
-        // This timer calls `ask_spared`.
         cx.arm(wait, Timer::Spared(digest));
     }
 
-    /// Handles the answer of `voter` to one of our batches that was not fully certified before. If
-    /// the batch is fully certified now, later batches go to this voter. If it is not, the spared
-    /// replica is asked to vote too.
+    /// Handles the answer of `voter` to one of our batches that was not fully certified before.
     pub(super) fn note_answer(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         if self.batches.get(&digest).is_some_and(|state| state.certified.is_full()) {
             self.fastest = Some(voter);
@@ -74,8 +67,6 @@ impl Certify {
         }
     }
 
-    /// Requests the spared replica's vote after all, because the chosen voter is late or has
-    /// refused payments.
     pub(crate) fn ask_spared(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let Some(state) = self.batches.get_mut(&digest) else { return };
         let Some(Spared::Until(other, _)) = state.spared else { return };
@@ -100,7 +91,6 @@ impl Certify {
         if let Some(certificate) = self.certificate(&digest) {
             cx.send(to, Message::Certificate(Box::new(certificate)));
         }
-        // The request for a vote is the message that carries the batch itself.
         if let Some(request) = self.vote_request(cx, &digest) {
             cx.send(to, request);
         }
@@ -110,10 +100,8 @@ impl Certify {
         }
     }
 
-    /// Replies to a spared replica's first applied record with our own record.
-    ///
-    /// A spared replica signs such a record only if part of the proof of finality did not reach it.
-    /// Its record and ours are a quorum, so our reply makes the payments final there too.
+    /// A spared replica signs an applied record only if part of the proof of finality did not reach
+    /// it. Its record and ours are a quorum, so our reply makes the payments final there too.
     pub(super) fn answer_spared(&self, cx: &mut Cx<'_>, applied: &Applied) {
         let state = self
             .batches

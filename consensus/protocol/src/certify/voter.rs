@@ -1,19 +1,9 @@
-//! The voter's role: it receives batches and votes on their payments (protocol.md 3.3, 5.1).
+//! The voter's role: it receives batches and votes on their payments (protocol.md 3.3, 5.1). See
+//! [`crate::certify`] for the window, locks and the states of a slot.
 //!
 //! A gateway numbers its batches, and a voter votes at most once per (gateway, batch number), even
-//! across restarts. A vote has one bit per payment. It is sent with *advice*: unsigned reasons for
-//! the payments that the voter refuses.
-//!
-//! Accepting a payment *locks* its slot against any other payment. The lock lasts while the slot is
-//! *open*, which is until a cut *passes* the slot by moving the payer's next seq beyond it.
-//!
-//! A batch is *live* while it is in memory. The *window* is the bounded set of live batches whose
-//! payments a replica votes on and applies. Each gateway has an equal share of the window.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
-//!
-//! Three functions of `settle.rs` continue the work. `merge_vote` adds a vote to its batch, and
-//! `recount` finds the newly certified payments. `settle` applies them and signs applied records.
+//! across restarts. A vote is sent with *advice*: unsigned reasons for the payments that the voter
+//! refuses.
 
 use super::{BatchState, Certify};
 use crate::clocks::{Limit, Stamp};
@@ -35,28 +25,22 @@ use smt_types::{
     SignedPayment, Slot,
 };
 
-/// What a replica does with a batch that it has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum BatchOutcome {
     /// This replica has not voted on the batch yet. The batch enters the window, unless it is there
     /// already, and gets our vote if we are allowed to sign.
     New,
-    /// This replica has dealt with the same batch before, so it casts no new vote.
     Duplicate,
     /// The gateway has used this batch's number for another batch, or the number has been pruned so
     /// that we cannot tell. This replica may have voted on a batch with that number, so it must not
     /// vote on this one (rule "one-vote" in protocol.md).
     Conflicting,
-    /// The batch gets no place in the window for this reason, and is dropped.
     Refused(Ignored),
 }
 
-/// What this replica knows about the (gateway, number) of a batch that it has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum NumberUse {
-    /// This replica has never accepted a batch with this number.
     Unused,
-    /// The number belongs to the received batch.
     ThisBatch,
     /// The number belongs to another batch, so the gateway has equivocated.
     OtherBatch,
@@ -65,23 +49,19 @@ enum NumberUse {
     Pruned,
 }
 
-/// A batch that has just been received, with what this replica knew about it beforehand.
 struct Received {
     batch: Batch,
-    /// The payments' ids and slots, and whether their signatures have been verified.
     payments: BatchPayments,
     digest: Digest,
     gateway: NodeId,
-    /// The gateway's own vote, which travels with the batch in a triad.
     gateway_vote: Option<Vote>,
-    /// Whether the gateway has sent the batch itself, rather than a peer that passes it on.
     is_from_gateway: bool,
     number: NumberUse,
 }
 
 impl Certify {
-    /// Handles a batch from its gateway, or from a peer that passes it on. Returns whether the
-    /// batch is new, so that the cut in progress may have been waiting for it.
+    /// Handles a batch from its gateway or a peer. Returns whether the batch is new, so that the
+    /// cut in progress may have been waiting for it.
     pub(crate) fn on_batch(
         &mut self,
         cx: &mut Cx<'_>,
@@ -112,7 +92,6 @@ impl Certify {
         outcome == BatchOutcome::New
     }
 
-    /// Looks up which batch the number in `header` belongs to, and reacts if that reveals a fault.
     fn check_number(
         &self,
         cx: &mut Cx<'_>,
@@ -142,7 +121,6 @@ impl Certify {
         }
     }
 
-    /// Assigns its number to a batch outside the window, unless that number has been used.
     pub(super) fn reserve_number(
         &self,
         cx: &mut Cx<'_>,
@@ -182,17 +160,14 @@ impl Certify {
     fn on_new_batch(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, received: Received) {
         let Received { batch, payments, digest, gateway, gateway_vote, number, .. } = received;
         let BatchHeader { count, lamport, dense, .. } = batch.header;
-        // `is_working` is false if we may not sign, or if our committee is about to close.
         let may_vote = payments.are_verified && cx.is_working();
         let is_first_copy = matches!(number, NumberUse::Unused | NumberUse::Pruned);
         if !self.batches.contains_key(&digest) {
             self.make_live(cx, batch, payments, digest);
         }
         if let Some(vote) = gateway_vote {
-            // The votes are counted after ours is added below.
             self.merge_vote(cx, vote);
         }
-        // These are the certificate and the applied records that have arrived before the batch.
         let early = fetcher.take_early(&digest);
         let is_final_without_us = is_first_copy
             && cx.id.is_pair_enough()
@@ -206,8 +181,8 @@ impl Certify {
             self.store_batch(cx, &digest, None);
         } else if may_vote {
             self.vote_on(cx, digest, gateway);
-            // Have `settle` check whether to sign an applied record. We skipped that record if an
-            // earlier copy of the batch arrived when the batch was final already.
+            // We skipped the applied record if an earlier copy of the batch arrived when it was
+            // final already.
             self.dirty.insert(digest);
         } else if is_first_copy {
             self.store_batch(cx, &digest, None);
@@ -215,7 +190,6 @@ impl Certify {
         self.merge_early(cx, early);
     }
 
-    /// Handles another copy of a batch that this replica has dealt with before.
     fn on_duplicate_batch(&mut self, cx: &mut Cx<'_>, received: Received) {
         let Received { digest, gateway, gateway_vote, is_from_gateway, .. } = received;
         self.ignore_batch(cx, digest, gateway_vote);
@@ -237,7 +211,6 @@ impl Certify {
         }
     }
 
-    /// Processes the certificate and the applied records that arrived before their batch.
     fn merge_early(&mut self, cx: &mut Cx<'_>, early: Early) {
         if let Some(certificate) = early.certificate {
             self.merge_certificate(cx, certificate);
@@ -246,8 +219,8 @@ impl Certify {
         self.settle(cx);
     }
 
-    /// Returns why a batch that is not live gets no place in the window, or `None` if it gets one.
-    /// `is_used` means that its number has been seen before.
+    /// Returns why a batch gets no place in the window, if so. `is_used` means that its number has
+    /// been seen before.
     fn why_no_place(
         &self,
         cx: &Cx<'_>,
@@ -271,8 +244,7 @@ impl Certify {
         }
     }
 
-    /// Makes a batch live and indexes its payments by slot. It neither votes on the batch nor
-    /// stores it.
+    /// Makes a batch live, without voting on it or storing it.
     ///
     /// The slots may have a history already. So this also reloads their stored locks, marks the
     /// payments that are applied or in a cut, and detects contested slots.
@@ -289,7 +261,6 @@ impl Certify {
         load.batches = load.batches.saturating_add(1);
         load.payments = load.payments.saturating_add(usize::from(header.count));
         let mut state = BatchState::new(cx.now, batch, payments);
-        // This only loads the slots and accounts into the CPU cache.
         state.prefetch(&self.slots, cx.ledger);
         let mut contested = Vec::new();
         for index in 0..state.count() {
@@ -297,8 +268,6 @@ impl Certify {
             // A payment applied through another batch, or in a cut, counts as applied in this one
             // too.
             let passed = cx.is_passed(&slot);
-            // If a cut includes the payment, this is its batch, its index there and the cut's
-            // epoch.
             let joined = if passed { self.index.joined(cx.reader, &id) } else { None };
             if passed {
                 state.passed.set(index);
@@ -308,7 +277,6 @@ impl Certify {
                 entry.lock = Some(locked.payment.id());
             }
             entry.add_position((id, digest, index));
-            // `rivals` has the conflicting payments that peers have sent outside of batches.
             if entry.is_contested() || (!self.rivals.is_empty() && self.rivals.contains_key(&slot))
             {
                 contested.push(slot);
@@ -327,21 +295,19 @@ impl Certify {
         }
         self.batches.insert(digest, state);
         for slot in contested {
-            // If two different payments are known, mark the slot and broadcast both of them.
             if self.known_at(&slot).len() > 1 {
                 self.note_contested(cx, slot);
             }
         }
     }
 
-    /// Returns whether a gateway has used up its share of the window.
+    /// Returns whether a gateway has used up its equal share of the window.
     pub(crate) fn is_window_full(&self, cx: &Cx<'_>, gateway: ReplicaIndex) -> bool {
         let load = self.load.get(&gateway).copied().unwrap_or_default();
         load.batches >= cx.id.gateway_batches()
             || load.payments >= cx.id.share_of(cx.id.params.window_payments)
     }
 
-    /// Stores a live batch with our vote, if any, and marks it to be reloaded after a restart.
     fn store_batch(&self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<&Vote>) {
         let Some(state) = self.batches.get(digest) else { return };
         cx.write(stored::put_batch(digest, &state.batch, vote));
@@ -350,7 +316,7 @@ impl Certify {
     }
 
     /// Votes on a live batch. The batch and the vote are synced as one record before the vote is
-    /// sent. If the batch's stamp is too far in the future, the vote refuses all payments.
+    /// sent.
     pub(crate) fn vote_on(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway: NodeId) {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
@@ -360,8 +326,8 @@ impl Certify {
         };
         self.index.requests.read_ahead(cx, items.filter_map(key));
         let stamp = Stamp::new(header.lamport, header.dense);
-        // A `Limit` selects how far ahead a stamp may be. Our clocks follow a stamp only half as
-        // far as we would vote for it, so that peers still vote for what we stamp next.
+        // Our clocks follow a stamp only half as far as we would vote for it, so that peers still
+        // vote for what we stamp next.
         let (bits, advice) = if cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
             (Bitmap::zeros(header.count), vec![(0, VoteRefusal::Clock)])
         } else {
@@ -406,8 +372,7 @@ impl Certify {
     }
 
     /// Decides which payments of a batch this replica accepts (protocol.md 3.3). Returns their
-    /// bits, and the reason for each refusal. It changes nothing and depends only on the current
-    /// state.
+    /// bits, and the reason for each refusal.
     fn judge(&self, cx: &Cx<'_>, digest: &Digest) -> (Bitmap, Vec<(u16, VoteRefusal)>) {
         let Some(state) = self.batches.get(digest) else { return (Bitmap::zeros(0), Vec::new()) };
         let mut bits = Bitmap::zeros(state.count());
@@ -448,7 +413,6 @@ impl Certify {
     }
 
     /// Decides whether this replica accepts one payment, given its payer's next seq and balance.
-    /// The caller checks the request id.
     ///
     /// Returns the seq and balance after the payment, or the reason for refusing it. `VoteRefusal`
     /// has no variant for a payment that could never be valid, so such a payment is refused as
@@ -470,7 +434,6 @@ impl Certify {
         if is_void {
             return Err(VoteRefusal::SeqPassed(next));
         }
-        // A slot is frozen while a cut is deciding between two payments there.
         if self.is_frozen(&slot) {
             return Err(VoteRefusal::Frozen);
         }
@@ -483,7 +446,6 @@ impl Certify {
             let other = self.payment_at(cx.reader, &slot, |other| *other != id);
             other.map_or(VoteRefusal::Frozen, |other| VoteRefusal::Locked(Box::new(other)))
         };
-        // `forked` means that two different payments are certified at the slot.
         let is_other_certified =
             entry.is_some_and(|entry| entry.forked || entry.certified.is_some());
         if is_other_certified {
@@ -542,8 +504,8 @@ impl Certify {
         found
     }
 
-    /// Sends our vote to the gateway. Then sends each batch whose digest is in `certificates`, with
-    /// its certificate, to prove that payments which we refused are certified already.
+    /// Sends our vote to the gateway, and then the `certificates` which prove that payments that we
+    /// refused are certified already.
     fn send_vote(
         &self,
         cx: &mut Cx<'_>,
@@ -603,8 +565,6 @@ fn repeats_a_slot(batch: &Batch) -> bool {
     !smt_types::codec::ascends(&slots, |slot| *slot)
 }
 
-/// Records that a batch's number belongs to it, so that no other batch with that number gets our
-/// vote.
 fn store_number(cx: &mut Cx<'_>, header: &BatchHeader, digest: &Digest) {
     let key = stored::number_key(cx.id.committee.since(), header.gateway, header.number);
     cx.write(stored::put(Column::Number, key, digest));

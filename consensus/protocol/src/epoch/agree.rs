@@ -1,15 +1,10 @@
 //! Agreement on the value of a cut: the proposal, then the prepare and commit phases (protocol.md
 //! 4.2, 4.3).
 //!
-//! The proposer of a view merges a quorum (q) of *reports*, in which replicas list what they have
-//! applied, into the *value* of the cut. [`super::vote_keeper`] tracks the votes and views, and
-//! decides what they allow. This module validates values, and signs, stores and sends the records.
+//! [`super::vote_keeper`] tracks the votes and views of a [cut](crate::epoch), and decides what
+//! they allow.
 //!
-//! A value *names* batches, credits and log entries by their digests. A replica proposes or
-//! prepares a new value only once it has that data. `Cx::ask_soon` schedules requests for whatever
-//! is missing.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! A replica proposes or prepares a new value only once it has the data that the value names.
 
 use super::EpochState;
 use super::union::is_attested;
@@ -33,9 +28,8 @@ use smt_types::{Bounded, CutValue, Digest, Epoch, ReplicaIndex, Signature, View}
 /// How long a proposer waits for further reports beyond the first q, in microseconds.
 const REPORT_GRACE_US: u64 = 10_000;
 
-/// How long a proposer waits for further reports when they could complete the quorum for a new
-/// sequencer, a reconfiguration (new keys, rules or budgets) or a void slot, in microseconds. See
-/// `awaits_quorum`.
+/// How long a proposer waits for further reports when they could complete a quorum (see
+/// `awaits_quorum`), in microseconds.
 const QUORUM_GRACE_US: u64 = 2_000_000;
 
 /// A replica counts as up if it has sent a report within one epoch plus this time, in microseconds.
@@ -46,8 +40,6 @@ const UP_US: u64 = 5_000_000;
 const LAG_CUTS_MAX: u64 = 4;
 
 impl EpochState {
-    /// Records that `peer` has just sent a report for the cut of `epoch`, which may be long
-    /// decided.
     pub(super) fn note_report(&mut self, cx: &Cx<'_>, peer: ReplicaIndex, epoch: Epoch) {
         self.reported_at.insert(peer, cx.now);
         let lag_cuts = self.current().0.saturating_sub(epoch.0);
@@ -57,8 +49,7 @@ impl EpochState {
         }
     }
 
-    /// Returns whether the proposer should wait for more reports than it has in `backed`. Those are
-    /// the reports whose batches and log entries it holds.
+    /// Returns whether the proposer should wait for more reports than those in `backed`.
     ///
     /// Three outcomes need q reports that call for them: a new sequencer, a reconfiguration and a
     /// void slot. The proposer waits if its own report calls for such an outcome, and the missing
@@ -67,8 +58,6 @@ impl EpochState {
     fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], order: &Order) -> bool {
         let Some(own) = self.reports.get(&cx.me().replica) else { return false };
         let committee = &cx.id.committee;
-        // Whether we can expect a report from a peer. A seat is *left out* if it is being replaced
-        // and has no vote on that.
         let is_up = |replica| {
             let kept_up_at =
                 self.kept_up_at.get(&replica).filter(|_| Some(replica) != self.left_out(cx.id));
@@ -90,7 +79,6 @@ impl EpochState {
         // or if a reconfiguration is announced, because all reports then suspect it.
         let sequencer = Some(order.log.cut().sequencer)
             .filter(|sequencer| self.announced.is_none() && !order.complains(*sequencer));
-        // `doubt` means that a report suspects the sequencer.
         (own.doubt && awaits(&|report| report.doubt, sequencer))
             || own.contested.iter().any(|slot| awaits(&|report| report.lists(slot), None))
             || own.approvals.iter().any(|approval| {
@@ -106,8 +94,7 @@ impl EpochState {
 }
 
 impl Parts {
-    /// Advances the cut in progress as far as possible: executes it if it is decided, and otherwise
-    /// proposes or prepares.
+    /// Advances the cut in progress as far as possible.
     pub(crate) fn poll_epoch(&mut self, cx: &mut Cx<'_>) {
         if self.order.log.is_forked() {
             self.epoch.stop_cuts(cx, "there are two entries at one position of the log".to_owned());
@@ -116,15 +103,13 @@ impl Parts {
             self.try_execute(cx);
             return;
         }
-        // This starts the timeout only once, when we have reported and a quorum is in the view.
         self.epoch.start_view_timeout(cx);
         self.try_propose(cx);
         self.try_prepare(cx);
     }
 
-    /// Proposes a value if this replica is the proposer of the current view and has not proposed
-    /// yet. If the view changes carry a prepared value, it must repeat that value. Otherwise it
-    /// builds a new value from at least q reports.
+    /// Proposes a value if it is our turn. If the view changes carry a prepared value, the proposer
+    /// must repeat that value. Otherwise it builds a new value from at least q reports.
     fn try_propose(&mut self, cx: &mut Cx<'_>) {
         let (epoch, view, me) = (self.epoch.current(), self.epoch.keeper.view(), cx.me().replica);
         let may_sign = cx.is_voting() && !self.epoch.forked;
@@ -137,12 +122,9 @@ impl Parts {
         if has_proposed || !has_reported || has_prepared() {
             return;
         }
-        // Pick up to q view changes that justify this view, skipping those whose prepared value we
-        // lack. View 0 needs none.
         let view_changes =
             self.epoch.keeper.changes(view, |value| self.epoch.values.contains_key(value));
         let (value, reports) = match self.epoch.keeper.opening(view, &view_changes) {
-            // The view changes are not a quorum yet.
             None => return,
             Some(Opening::Bound(prepared)) => {
                 let Some(value) = self.epoch.values.get(&prepared).cloned() else { return };
@@ -173,11 +155,10 @@ impl Parts {
         self.epoch.proposals.insert(view, proposal);
     }
 
-    /// Builds a new value, and returns it with the reports that it merges. Returns `None` if the
-    /// proposer has to wait. It uses more than q reports if it can, because each may add payments
-    /// to the cut.
+    /// Builds a new value with the reports that it merges, or returns `None` if the proposer has to
+    /// wait. It uses more than q reports if it can, because each may add payments to the cut.
     fn own_value(&mut self, cx: &mut Cx<'_>) -> Option<(CutValue, Vec<Report>)> {
-        let Parts { certify, epoch, links, order, .. } = self;
+        let Parts { certify, epoch, channels, order, .. } = self;
         let quorum = cx.id.committee.quorum();
         if epoch.reports.len() < quorum || (epoch.propose_armed && cx.now < epoch.propose_at) {
             return None;
@@ -187,16 +168,14 @@ impl Parts {
         let sound =
             epoch.reports.values().filter(|report| !epoch.unsound.contains(&report.replica));
         let mut backed: Vec<&Report> = sound.filter(|report| held.backs(cx, report)).collect();
-        // Expect no report from a seat that is being replaced and has no vote on that.
         let has_all_reports =
             backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
                 >= cx.id.committee.size();
         let awaits = epoch.awaits_quorum(cx, &backed, order) && !planted(Bug::FirstQuorumDecides);
         // Wait for reported credits that this replica lacks. Fetching them takes one round trip,
         // whereas leaving them out would delay them until the next cut.
-        let lacks_credits = links.lacks_reported(cx, &backed);
+        let lacks_credits = channels.lacks_reported(cx, &backed);
         let fetching = if lacks_credits {
-            // Allow for the answer, and for the delay before `ask_soon` sends the request.
             cx.wait_us(Wait::Answer).saturating_add(cx.id.params.ask_us / 4)
         } else {
             0
@@ -215,11 +194,11 @@ impl Parts {
             cx.ask_soon();
             return None;
         }
-        let mut value = epoch.fitting_value(cx, held, links, &mut backed)?;
-        let checked = check(cx, certify, links, &value).or_else(|_| {
+        let mut value = epoch.fitting_value(cx, held, channels, &mut backed)?;
+        let checked = check(cx, certify, channels, &value).or_else(|_| {
             // No sound report depends on the credits of its own cut, so try without them.
             value.consumed = Bounded::default();
-            check(cx, certify, links, &value)
+            check(cx, certify, channels, &value)
         });
         if let Err(error) = checked {
             // Any union of sound reports can be executed unless the shard has forked. So judge each
@@ -227,7 +206,7 @@ impl Parts {
             value.voids = Bounded::default();
             backed.retain(|report| {
                 value.bits = Bounded::truncated(report.bits.to_vec());
-                check(cx, certify, links, &value).is_err() && !planted(Bug::KeepUnsoundReports)
+                check(cx, certify, channels, &value).is_err() && !planted(Bug::KeepUnsoundReports)
             });
             if backed.is_empty() {
                 epoch.note_fork(cx, &error);
@@ -244,7 +223,7 @@ impl Parts {
         let causes = value
             .consumed
             .iter()
-            .filter_map(|point| links.stamp(cx, point))
+            .filter_map(|point| channels.stamp(cx, point))
             .fold(causes, Stamp::join)
             .join(cx.clocks.least_next_cut(cx.now));
         Stamp { lamport: value.lamport, dense: value.dense } =
@@ -254,7 +233,6 @@ impl Parts {
 
     /// Handles a proposal from a peer. Each view keeps its first justified proposal.
     pub(crate) fn on_proposal(&mut self, cx: &mut Cx<'_>, from: NodeId, proposal: Proposal) {
-        // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
         if !self.epoch.is_current(cx, &mut self.fetcher, from, proposal.epoch) {
             return;
         }
@@ -270,7 +248,6 @@ impl Parts {
             cx.ignore(Ignored::OtherView);
             return;
         }
-        // Count the enclosed view changes, and enter a higher view if enough peers are in it.
         for change in proposal.view_changes.iter() {
             self.record_view_change(change.clone());
         }
@@ -288,7 +265,6 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Votes to prepare the current view's proposal, if its value is valid.
     fn try_prepare(&mut self, cx: &mut Cx<'_>) {
         let (epoch, view) = (&self.epoch, self.epoch.keeper.view());
         let is_answered = epoch.keeper.has_cast(view, Phase::Prepare) || epoch.judged == Some(view);
@@ -312,7 +288,7 @@ impl Parts {
     /// Returns the digest of the new value of `view`, if this replica has everything that the
     /// proposal names, the value follows from the reports, and the ledger can execute it.
     fn validate(&mut self, cx: &mut Cx<'_>, view: View) -> Option<Digest> {
-        let Parts { certify, epoch, links, order, .. } = self;
+        let Parts { certify, epoch, channels, order, .. } = self;
         let Proposal { value, reports, .. } = epoch.proposals.get(&view)?;
         // This function runs after every batch, vote and certificate. So return early and cheaply
         // if the batch that was missing last time is still missing.
@@ -331,10 +307,10 @@ impl Parts {
         // have fetched attested credits.
         let stamp = Stamp::new(value.lamport, value.dense);
         let has_credits = |point| match is_attested(cx.id, &reports, point) {
-            true => links.has_fetched(point),
+            true => channels.has_fetched(point),
             false => {
-                links.holds(point)
-                    && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header))
+                channels.holds(point)
+                    && channels.stamp(cx, point).is_none_or(|header| stamp.is_above(header))
             }
         };
         let held = Held { certify, order };
@@ -344,7 +320,7 @@ impl Parts {
         let listed = reports.iter().map(|report| held.causes(&report.bits, value.log.end));
         let limit = Limit::Value(listed.fold(causes, Stamp::join));
         let is_ready = value.consumed.iter().all(has_credits)
-            && links.keeps_within_supply(cx, epoch.header.supply, value)
+            && channels.keeps_within_supply(cx, epoch.header.supply, value)
             && order.log.missing(value.log.end).is_none()
             && epoch.log_of(&order.log, &reports).is_some()
             && cx.clocks.check(cx.now, limit, stamp).is_some();
@@ -359,7 +335,7 @@ impl Parts {
         if !is_above || *value != (CutValue { consumed, lamport, dense, ..union }) {
             return None;
         }
-        if let Err(error) = check(cx, certify, links, value) {
+        if let Err(error) = check(cx, certify, channels, value) {
             epoch.note_fork(cx, &error);
             return None;
         }
@@ -398,18 +374,16 @@ impl Parts {
         };
         vote.signature = cx.id.signer.sign(&vote.digest());
         cx.write(stored::put(Column::CutVote, stored::phase_key(epoch, view, phase), &vote));
-        // `Column::Seen` keeps one vote for each replica. Ours is the newest that we have cast.
         cx.write(stored::put(Column::Seen, vec![me.0], &vote));
         cx.sync();
         cx.broadcast(Message::CutVote(Box::new(vote.clone())));
         self.count_cut_vote(cx, vote);
     }
 
-    /// Handles a cut vote from a peer.
     pub(crate) fn on_cut_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, vote: CutVote) {
         if vote.replica == cx.me().replica {
             // A peer has sent our own vote back. If the store lacks the vote and has not pruned it,
-            // the store has lost data, and `lost_record` stops our voting for good.
+            // the store has lost data.
             cx.ignore(Ignored::Own);
             let is_missing =
                 stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
@@ -421,7 +395,6 @@ impl Parts {
         if !self.epoch.is_current(cx, &mut self.fetcher, from, vote.epoch) {
             return;
         }
-        // Votes for views far ahead of ours are not kept.
         if !self.epoch.keeper.is_near(vote.view) {
             cx.ignore(Ignored::OtherView);
             return;
@@ -430,7 +403,6 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Counts a cut vote, which may be our own, and acts on a quorum or a double vote.
     fn count_cut_vote(&mut self, cx: &mut Cx<'_>, vote: CutVote) {
         let replica = vote.replica;
         match self.epoch.keeper.count(vote) {
@@ -443,8 +415,7 @@ impl Parts {
         }
     }
 
-    /// Handles a quorum of prepare votes. Stores the value as prepared, and commits to it unless
-    /// this replica has left that view.
+    /// Stores the value as prepared, and commits to it unless this replica has left that view.
     fn on_prepared(&mut self, cx: &mut Cx<'_>, certificate: PhaseCertificate) {
         let (epoch, view, value) = (self.epoch.current(), certificate.view, certificate.value);
         let Some(content) = self.epoch.values.get(&value) else { return };
@@ -458,7 +429,6 @@ impl Parts {
             ));
             cx.sync();
         }
-        // A quorum of a higher view has moved us into that view, so restart the view timer.
         if prepared.has_moved {
             self.epoch.begin_view(cx);
         }
@@ -468,10 +438,8 @@ impl Parts {
         }
     }
 
-    /// Handles a quorum of commit votes, which decides the cut.
     fn on_committed(&mut self, cx: &mut Cx<'_>, commits: PhaseCertificate) {
         let Some(value) = self.epoch.values.get(&commits.value).cloned() else {
-            // This replica has not received the value itself, so request the decision from peers.
             self.epoch.note_claimed_epoch(cx, commits.epoch);
             return;
         };

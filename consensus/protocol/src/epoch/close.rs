@@ -1,20 +1,18 @@
 //! Reconfigures a running shard: new keys for a seat, new rules, new budgets, or its end
 //! (protocol.md 10).
 //!
-//! 1. Node operators *approve* a reconfiguration, and their replicas list it in their reports.
-//! 2. A cut with a quorum (q) of such reports *announces* the reconfiguration.
+//! 1. Node operators approve a [`Reconfiguration`], and their replicas list it in their reports.
+//! 2. A cut with a quorum (q) of such reports announces the reconfiguration.
 //! 3. The reconfiguration takes effect after the following cut.
 //!
-//! New keys make a new committee. The cut of step 3 is then the old committee's last, and is called
-//! its *closing* cut. That cut's certified header and the new keys form the *hand-over*, which
-//! proves the change to other shards. A shard *ends* with such a cut too, but no committee follows.
+//! New keys make a new committee. The cut of step 3 is then the old committee's
+//! [closing](crate::epoch) cut, and its certified header and the new keys form the hand-over. A
+//! shard *ends* with such a cut too, but no committee follows.
 //!
 //! All replicas must switch to new rules at the same log entry, but they normally run entries ahead
 //! of the cuts. So every report for the cut of step 3 suspects the sequencer (`Report::doubt`).
 //! That ends the sequencer's term, and no replica runs an entry beyond that cut under the old
 //! rules.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::EpochState;
 use crate::context::{Cx, Identity, Timer};
@@ -47,16 +45,13 @@ impl EpochState {
             return false;
         }
         match approval {
-            // `after` builds the next committee, and fails if the change does not fit this one.
             Reconfiguration::Seat(change) => cx.id.succession.after(change, self.current()).is_ok(),
             Reconfiguration::Rules(rules) => *rules > self.header.rules,
-            // New budgets must have the number after that of the current ones, and valid rates.
             Reconfiguration::Budgets(budgets) => budgets.follow(&cx.ledger.budgets()),
             Reconfiguration::End(_) => true,
         }
     }
 
-    /// Returns the reconfigurations that this replica's next report approves, in ascending order.
     pub(super) fn approvals(&self, cx: &Cx<'_>) -> Vec<Reconfiguration> {
         let open = self.approved.iter().filter(|approval| self.applies(cx, approval));
         let mut approvals: Vec<Reconfiguration> = open.cloned().collect();
@@ -75,7 +70,6 @@ impl EpochState {
     ) -> Option<Reconfiguration> {
         let id = cx.id;
         let has_quorum = |approval: &&Reconfiguration| {
-            // In a triad, the seat that would be replaced has no vote on that.
             let left_out = approval.left_out(&id.committee);
             let approves = |report: &&Report| {
                 Some(report.replica) != left_out && report.approvals.contains(approval)
@@ -93,12 +87,10 @@ impl EpochState {
         self.announced.as_ref()?.seat()
     }
 
-    /// Returns whether this epoch's cut is the committee's last.
     pub(super) fn closes(&self) -> bool {
         self.announced.as_ref().is_some_and(Reconfiguration::closes)
     }
 
-    /// Returns whether the shard has ended, and this replica has its last header certified.
     pub(crate) fn has_ended(&self) -> bool {
         self.header.is_end() && !self.open_headers.contains_key(&self.decided)
     }
@@ -114,14 +106,13 @@ impl EpochState {
         }
     }
 
-    /// Returns whether this replica's committee has made its last cut. The newest header then names
-    /// another committee as the signer of the next header.
+    /// Returns whether this replica's committee has made its last cut.
     pub(crate) fn is_closed(&self, id: &Identity) -> bool {
         self.header.next != id.committee.element()
     }
 
-    /// Returns the proposer of a view of this epoch. If that would be the seat that is being
-    /// replaced, the next view's proposer stands in.
+    /// If the proposer would be the seat that is being replaced, the next view's proposer stands
+    /// in.
     pub(super) fn proposer(&self, id: &Identity, view: View) -> ReplicaIndex {
         let usual = id.committee.proposer(self.current(), view);
         let next = || id.committee.proposer(self.current(), View(view.0.saturating_add(1)));
@@ -144,7 +135,7 @@ impl EpochState {
     }
 
     /// Returns whether a message relies on a vote or a view change that the left-out seat has
-    /// signed for this epoch. The caller ignores such a message.
+    /// signed for this epoch.
     pub(crate) fn relies_on_left_out(&self, id: &Identity, message: &Message) -> bool {
         let (Some(seat), epoch) = (self.left_out(id), self.current()) else { return false };
         let in_quorum =
@@ -165,7 +156,6 @@ impl EpochState {
         }
     }
 
-    /// Returns the announced rules if this release does not support them.
     pub(super) fn unknown_rules(&self) -> Option<Rules> {
         match self.announced {
             Some(Reconfiguration::Rules(rules)) if rules > Rules::NEWEST => Some(rules),
@@ -178,8 +168,6 @@ impl EpochState {
     /// executing a cut.
     pub(super) fn limit_signing(&self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
-        // A left-out replica signs nothing. A closing replica signs what the last cut needs, but
-        // nothing new for payments or the log.
         cx.right.is_left_out = self.left_out(cx.id) == Some(me);
         cx.right.is_closing =
             self.is_closed(cx.id) || (self.closes() && self.reports.contains_key(&me));
@@ -192,13 +180,11 @@ impl EpochState {
         }
     }
 
-    /// Returns the next committee if the cut of epoch `closing` closes the current one.
     pub(super) fn successor(&self, id: &Identity, closing: Epoch) -> Option<Committee> {
         let Some(Reconfiguration::Seat(change)) = &self.announced else { return None };
         id.succession.after(change, closing.next()?).ok()
     }
 
-    /// Returns the field `next` of the header of `epoch`, whose cut is being executed.
     pub(super) fn next_signer(&self, id: &Identity, epoch: Epoch) -> Field {
         match self.announced {
             Some(Reconfiguration::End(_)) => Field::ZERO,
@@ -237,7 +223,6 @@ impl EpochState {
 }
 
 impl Parts {
-    /// Handles a hand-over of this or another shard: stores it, and passes it on where needed.
     pub(crate) fn on_hand_over(&mut self, cx: &mut Cx<'_>, from: NodeId, hand_over: HandOver) {
         let (me, shard, epoch) = (cx.me(), hand_over.header.shard, hand_over.header.epoch);
         if stored::has_hand_over(cx.reader, shard, epoch) {
@@ -245,14 +230,12 @@ impl Parts {
             return;
         }
         if shard == me.shard {
-            // The hand-over proves that the cuts up to `epoch` are decided. Request any that we
-            // lack.
+            // The hand-over proves that the cuts up to `epoch` are decided.
             self.epoch.newest_certified = self.epoch.newest_certified.max(epoch);
             self.epoch.note_claimed_epoch(cx, epoch);
             // Arm a timer only to trigger another `Replica::step`. That step can read the hand-over
             // from the store, and switch to the next committee.
             cx.arm(1, Timer::Certify(epoch));
-            // If our key was replaced after a cut that we have not reached yet, stop voting now.
             let seat = hand_over.members.get(usize::from(me.replica.0));
             if epoch > self.epoch.decided
                 && seat.is_some_and(|keys| keys.ed25519 != cx.id.signer.key())
@@ -274,16 +257,15 @@ impl Parts {
         store_hand_over(cx, hand_over);
     }
 
-    /// Completes the hand-over after this replica's committee has made its last cut. Sends the
-    /// hand-over out, and returns the list of the shard's committees including the next one.
-    /// Returns `None` if the hand-over is not available yet.
+    /// Sends the hand-over out after our committee's last cut, and returns the shard's committees
+    /// including the next one. Returns `None` if the hand-over is not available yet.
     pub(crate) fn hand_over(&mut self, cx: &mut Cx<'_>) -> Option<Succession> {
         let (here, closing) = (cx.me().shard, self.epoch.decided);
         let mut hand_overs = stored::hand_overs(cx.reader, here);
         hand_overs.retain(|hand_over| hand_over.header.epoch <= closing);
         let certified = stored::header(cx.reader, here, closing);
         match (hand_overs.last().filter(|last| last.header.epoch == closing), certified) {
-            // The hand-over arrived first. Its signatures certify our closing header.
+            // The hand-over arrived first, and its signatures certify our closing header.
             (Some(HandOver { header, signatures, .. }), None) => {
                 let changes = stored::own_header(cx.reader, closing)?.changes;
                 let certified = CertifiedHeader {
@@ -293,7 +275,6 @@ impl Parts {
                 };
                 self.header_is_certified(cx, certified);
             }
-            // The closing header was certified first. Build the hand-over from that header.
             (None, Some(CertifiedHeader { header, signatures, .. })) => {
                 // A replica that has fetched this state from peers does not know the new keys, and
                 // requests the hand-over instead.
@@ -304,7 +285,6 @@ impl Parts {
                     hand_overs.push(hand_over);
                 }
             }
-            // We have both or neither, so there is nothing to derive.
             _ => {}
         }
         let succession = Succession::restore(cx.id.succession.at(Epoch(0)).clone(), hand_overs);
@@ -315,37 +295,29 @@ impl Parts {
         Some(succession)
     }
 
-    /// Resets the state of payments, cuts, the log and requests for the committee that has just
-    /// taken over. The old committee's votes and locks no longer count, but waiting payments and
-    /// operations are kept.
+    /// Resets the state for the committee that has just taken over. The old committee's votes and
+    /// locks no longer count, but waiting payments and operations are kept.
     pub(crate) fn open_committee(&mut self, cx: &mut Cx<'_>) {
-        // Forget the applied payments that are in no cut, and reload which of the new committee's
-        // members there is evidence against.
         cx.ledger.drop_live();
         cx.restore_misbehaviour();
         self.epoch.begin_committee(cx);
         self.certify.begin_committee(cx, self.epoch.current());
         self.order.begin_committee(cx);
         self.fetcher = Default::default();
-        // Request missing data from peers at once.
         cx.ask_within(0);
     }
 }
 
-/// Returns the message that explains why a replica whose key has been replaced does not vote.
 pub(crate) fn replaced_with(closing: Epoch) -> String {
     format!("its key was replaced after epoch {closing}; it follows the shard")
 }
 
-/// Stores a hand-over, which is never pruned, and emits the event by which the node updates its
-/// roster.
 fn store_hand_over(cx: &mut Cx<'_>, hand_over: HandOver) {
     cx.write(stored::put_hand_over(&hand_over));
     cx.sync();
     cx.event(Event::HandOver(Box::new(hand_over)));
 }
 
-/// Sends a hand-over to our own committee, and to one replica of each adjacent shard.
 fn send_hand_over(cx: &mut Cx<'_>, hand_over: &HandOver) {
     let (id, message) = (cx.id, Message::HandOver(Box::new(hand_over.clone())));
     if id.node.is_follower() {

@@ -1,16 +1,11 @@
 //! Executes a decided cut: applies its value to the ledger, derives the header, and moves on to the
 //! next epoch (protocol.md 4.5).
 //!
-//! A value *names* batches, credits and log entries by their digests. Execution starts once this
-//! replica has fetched them all and has run the log entries.
+//! Execution starts once this replica has fetched everything that the [cut](crate::epoch) names,
+//! and has run its log entries.
 //!
-//! Hashing a large cut is slow. So the ledger does that work in *slices*, one per call of
-//! `Replica::step`, and payments proceed in between. Meanwhile an `UnindexedCut` holds the cut's
-//! payments and credits. It is finally passed to the index by which queries find them.
-//!
-//! A *closing* cut is the last cut of a committee.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! Hashing a large cut is slow. So the ledger does that work in slices, one per call of
+//! `Replica::step`, and payments proceed in between.
 
 use super::{OPEN_HEADERS_MAX, OpenHeader};
 use crate::certify::{Certify, Position, SlotState};
@@ -28,7 +23,6 @@ use smt_types::hash::{self, Domain};
 use smt_types::message::Message;
 use smt_types::{CutValue, Digest, Epoch, Reconfiguration, SnapshotHeader};
 
-/// The shortest pause between two slices of a cut, in microseconds.
 pub(super) const PACE_US: u64 = 2_000;
 
 /// The pause after a slice of a cut, in microseconds per account in the slice. It is longer than
@@ -36,13 +30,11 @@ pub(super) const PACE_US: u64 = 2_000;
 /// otherwise queue up.
 const PAUSE_US_PER_ACCOUNT: u64 = 4;
 
-/// The payments that a value names.
 pub(super) struct Named<'a> {
     pub(super) payments: Vec<Known<'a>>,
     /// The position of each payment: an index into `batches`, and the payment's index in that
     /// batch.
     positions: Vec<(u16, u16)>,
-    /// The header digests of the value's batches.
     batches: Vec<Digest>,
 }
 
@@ -66,7 +58,6 @@ impl<'a> Named<'a> {
         named
     }
 
-    /// Adds the fields that the index needs to a payment that the ledger has included in the cut.
     fn joined(&self, joined: &Joined) -> Option<JoinedPayment> {
         let index = usize::try_from(joined.index).ok()?;
         let payment = self.payments.get(index)?.payment;
@@ -81,23 +72,19 @@ impl<'a> Named<'a> {
 }
 
 impl Parts {
-    /// Handles a decision that a peer has sent. A decision is a cut's value with a quorum of commit
-    /// votes. It is used only if it is for our next cut.
     pub(crate) fn on_decision(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         if decision.value.epoch != self.epoch.current() || self.epoch.decision.is_some() {
             let is_early = decision.value.epoch > self.epoch.current();
             cx.ignore(if is_early { Ignored::Early } else { Ignored::Decided });
             return;
         }
-        // Our committee has made its last cut, so it cannot decide this one.
         if self.epoch.is_closed(cx.id) {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
         if decision.value.base != self.epoch.base {
             // A quorum has built on a different previous cut than ours, which is possible only with
-            // more faulty replicas than the committee tolerates. `diverge` stops our voting for
-            // good.
+            // more faulty replicas than the committee tolerates.
             self.epoch.diverge(cx, "a decided cut extends another past than this replica's");
             // Send the peers our newest certified header, because comparing it with theirs reveals
             // who signed both. The headers of our last cuts may still lack a quorum.
@@ -113,25 +100,19 @@ impl Parts {
         self.decide(cx, decision);
     }
 
-    /// Records the decision of the cut in progress. The cut is executed as soon as this replica has
-    /// everything that it names.
+    /// The cut is executed as soon as this replica has everything that it names.
     pub(super) fn decide(&mut self, cx: &mut Cx<'_>, decision: Decision) {
-        // Accept stamps up to the cut's from now on, even if our wall clock is behind.
         cx.clocks.see_decision(&decision);
         self.epoch.decision = Some(decision);
         self.try_execute(cx);
-        // Request at once whatever the cut still needs.
         cx.ask_within(0);
     }
 
-    /// Starts to execute the decided cut, if this replica has all its batches and credits and has
-    /// run its log entries.
     pub(super) fn try_execute(&mut self, cx: &mut Cx<'_>) {
-        let Parts { certify, epoch, links, order, .. } = self;
+        let Parts { certify, epoch, channels, order, .. } = self;
         // Check the last batch first. Missing batches arrive in order and each arrival triggers
         // this check, so the last batch is the most likely to be missing.
         let is_here = |value: &CutValue| value.bits.iter().rev().all(|entry| certify.has(entry));
-        // Do not start twice, or if rules are announced that this release does not support.
         let waiting = epoch
             .decision
             .as_ref()
@@ -142,11 +123,9 @@ impl Parts {
         let waiting =
             waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
         let Some(Decision { value, .. }) = waiting else { return };
-        let Some(credits) = links.credits_of(value) else { return };
+        let Some(credits) = channels.credits_of(value) else { return };
         let named = Named::of(certify, value);
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
-            // `joined` has the cut's new payments, and `paid` the credits that our objects have
-            // sent.
             Ok(Arrivals { joined, paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
@@ -169,8 +148,7 @@ impl Parts {
             }
             Err(error) => {
                 // A quorum has decided a value that does not fit our state, which is possible only
-                // with more faulty replicas than the committee tolerates. `diverge` stops our
-                // voting for good.
+                // with more faulty replicas than the committee tolerates.
                 epoch.decision = None;
                 epoch.stop_cuts(cx, error.to_string());
                 epoch.diverge(cx, "a decided cut cannot be executed on this replica's state");
@@ -181,12 +159,11 @@ impl Parts {
     /// Executes the next slice of the decided cut. After the last slice, it stores the cut, signs
     /// its header and begins the next epoch.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>) {
-        let Parts { certify, epoch, links, order, .. } = self;
+        let Parts { certify, epoch, channels, order, .. } = self;
         let Some(unindexed) = epoch.executing.take() else { return };
         let mut writes = Vec::new();
         let Some(snapshot) = cx.ledger.continue_cut(&mut writes) else {
             epoch.executing = Some(unindexed);
-            // A replica that is behind takes only the shortest pause.
             let slice =
                 if epoch.claimed > epoch.current() { 0 } else { cx.id.params.cut_slice as u64 };
             cx.arm(slice.saturating_mul(PAUSE_US_PER_ACCOUNT).max(PACE_US), Timer::Execute);
@@ -197,8 +174,7 @@ impl Parts {
         cx.effects.writes.append(&mut writes);
         let digest = value.digest();
         cx.write(stored::put(Column::Cut, stored::epoch_key(value.epoch), &decision));
-        // Store the peers' commit votes. A peer that restarts asks us for the newest records that
-        // it has signed, to detect whether its store has lost data.
+        // Store the peers' commit votes, for `records_of`.
         let me = cx.me().replica;
         for vote in decision.commits.votes().filter(|vote| vote.replica != me) {
             cx.write(stored::put(Column::Seen, vec![vote.replica.0], &vote));
@@ -217,7 +193,6 @@ impl Parts {
             predecessor: epoch.header.digest(),
             state: snapshot.state,
             supply: snapshot.supply,
-            // Extend the hash chain over the values of all cuts.
             vector: hash::hash_of(Domain::Vector, &(epoch.header.vector, digest)),
             lamport: value.lamport,
             dense: value.dense,
@@ -234,18 +209,13 @@ impl Parts {
             value.epoch,
             epoch.decided
         );
-        // Update the state of the payments. Accounts that have received money may now be able to
-        // fund their own certified payments.
+        // Accounts that have received money may now be able to fund their own certified payments.
         let mut joined: Vec<(_, Position)> = Vec::with_capacity(unindexed.payments().len());
         joined.extend(unindexed.positions());
         certify.close_slots(cx, &unindexed);
-        // Resume voting at contested slots, mark the void ones, and unmark the applied payments
-        // that the cut has undone (`displaced`).
         certify.unlock(cx, value, &snapshot.displaced);
         let payment = |credit: &Credit| (credit.payment, credit.payee, credit.amount);
         let credited: Vec<_> = unindexed.credits().map(payment).collect();
-        // `close_batches` retries the certified payments that have lacked funds, so only those in
-        // the mempool are left to consider.
         credited.iter().for_each(|(_, payee, _)| certify.line_up(cx, *payee));
         if !credited.is_empty() {
             cx.event(Event::Credited(value.epoch, credited));
@@ -254,11 +224,9 @@ impl Parts {
         unindexed.fee_account().into_iter().for_each(|account| certify.queue_for_apply(account));
         certify.index.add_cut(cx, unindexed);
         certify.close_batches(cx, value);
-        // Record in each batch which of its slots are now decided.
         certify.note_passed(cx);
-        // Advance the clocks to the cut's stamp, and drop its credits and log entries from memory.
         cx.clocks.execute(cx.now, &decision);
-        links.consume(cx, value);
+        channels.consume(cx, value);
         order.execute(cx, value);
         epoch.decided = value.epoch;
         epoch.base = digest;
@@ -272,19 +240,15 @@ impl Parts {
             epoch.announced.clone_from(&value.announced);
         }
         epoch.begin_next(cx.id);
-        // Our applied records carry the first epoch for which we have not reported.
         certify.open_epoch = epoch.open_epoch(me);
         cx.event(Event::Decided(value.epoch));
         epoch.sign_header(cx, OpenHeader { header, changes, signed: None, joined, since: cx.now });
-        // An announced change or a closing cut restricts what this replica may sign.
         epoch.limit_signing(cx);
         if value.announced.is_some() {
-            // The change that this cut announces takes effect after the next cut, so start that at
-            // once.
+            // The announced change takes effect after the next cut, so start that at once.
             cx.arm(1, Timer::Report);
         }
         certify.clear_shelf(cx, value, epoch.claimed > epoch.decided);
-        // Apply the payments that were queued above, and sign applied records for them.
         certify.settle(cx);
         // In a triad, voters send their applied records only to the gateway. If it has crashed, the
         // receipts for this cut's payments would lack a signature until the batches' timers fire.
@@ -294,19 +258,17 @@ impl Parts {
                 certify.rebroadcast_applied(cx, &entry.header);
             }
         }
-        // Log entries may have been waiting for this cut, and the cut may have brought messages to
-        // deliver.
+        // Log entries may have been waiting for this cut.
         order.advance(cx);
         // Evict batches in a separate step, because that takes milliseconds.
         cx.arm(PACE_US, Timer::Forget);
-        // Peers have decided further cuts, so request the next one at once.
         if epoch.claimed > epoch.decided {
             cx.ask_within(0);
         }
     }
 
-    /// Evicts the batches that no cut needs any more. It does nothing while a cut is being
-    /// executed, because that cut still needs its batches.
+    /// Evicts batches, but not while a cut is being executed, because that cut still needs its
+    /// batches.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>) {
         if self.epoch.executing.is_none() {
             let prepare = self.epoch.keeper.newest_vote(cx.me().replica, Phase::Prepare);
@@ -316,7 +278,6 @@ impl Parts {
 }
 
 impl Certify {
-    /// Marks the payments of an executed cut as certified, applied and credited at their slots.
     fn close_slots(&mut self, cx: &mut Cx<'_>, unindexed: &UnindexedCut) {
         for payments in unindexed.payments().chunks(PREFETCH_MAX) {
             self.slots
@@ -328,8 +289,6 @@ impl Certify {
                 if let Some(entry) = self.slots.get_mut(slot) {
                     entry.certified.get_or_insert(*id);
                     entry.credited = true;
-                    // Usually this replica has applied the payment already, and nothing is left to
-                    // do.
                     if entry.applied == Some(*id) {
                         continue;
                     }
@@ -341,8 +300,6 @@ impl Certify {
         }
     }
 
-    /// Marks the payments of an executed cut as certified in their batches. Also retries the payers
-    /// that lacked funds, because the cut may have brought some.
     fn close_batches(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for payer in std::mem::take(&mut self.unfunded) {
             self.queue_for_apply(payer);
@@ -355,7 +312,6 @@ impl Certify {
                 state.decided.join(&entry.bits);
                 state.decided_at = value.epoch;
             }
-            // The recount treats the payments in `decided` as certified.
             self.recount(cx, entry.header);
         }
     }

@@ -1,12 +1,9 @@
 //! Signs, certifies and publishes snapshot headers (protocol.md 4.6).
 //!
 //! Each replica computes the header of a cut by executing it. The header is *open* until a quorum
-//! (q) has signed it, and *certified* from then on. A *closing* header is the last one of a
-//! committee.
+//! (q) has signed it, and certified from then on.
 //!
-//! To *publish* a header is to gossip it to the other shards of our triangle. A replica has
-//! *diverged* if a quorum has signed a different header than it computed, and it then stops
-//! signing.
+//! To publish a header is to gossip it to the other shards of our triangle.
 
 use super::{EpochState, OPEN_HEADERS_MAX, OpenHeader};
 use crate::context::{Cx, Timer};
@@ -21,11 +18,9 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Bounded, Digest, Epoch, PaymentId, SnapshotHeader, View};
 use std::collections::BTreeMap;
 
-/// Peers' signatures are kept for headers up to this many epochs beyond our newest executed cut.
 const SIGNATURES_AHEAD: u64 = 4;
 
 impl EpochState {
-    /// Stores the header of an executed cut, and signs and broadcasts it if this replica may sign.
     pub(super) fn sign_header(&mut self, cx: &mut Cx<'_>, mut open: OpenHeader) {
         let epoch = open.header.epoch;
         if cx.is_voting() && !self.diverged && open.header.is_of(&cx.id.committee) {
@@ -56,7 +51,6 @@ impl EpochState {
         }
     }
 
-    /// Signs the headers of the cuts that this replica executed while it was not allowed to sign.
     pub(crate) fn sign_open_headers(&mut self, cx: &mut Cx<'_>) {
         let unsigned = self.open_headers.extract_if(.., |_, open| open.signed.is_none());
         let unsigned: Vec<OpenHeader> = unsigned.map(|(_, open)| open).collect();
@@ -74,17 +68,15 @@ impl EpochState {
         header.epoch < cx.id.committee.since() && !is_open
     }
 
-    /// Returns whether a signature counts towards a header's quorum. In a triad, the seat that is
-    /// being replaced does not count for the closing header.
+    /// In a triad, the seat that is being replaced does not count for the closing header.
     fn counts(&self, cx: &Cx<'_>, header: &SnapshotHeader, signature: &HeaderSignature) -> bool {
         !header.is_closing()
             || header.epoch != self.decided
             || Some(signature.replica) != self.left_out(cx.id)
     }
 
-    /// Handles two different certified headers of one epoch, which is possible only with more
-    /// faulty replicas than the committee tolerates. Records evidence against each replica that
-    /// signed both, and stops the shard's cuts.
+    /// Records evidence against each replica that has signed two certified headers of one epoch,
+    /// and stops the shard's cuts.
     fn record_two_headers(
         &mut self,
         cx: &mut Cx<'_>,
@@ -104,8 +96,6 @@ impl EpochState {
         self.stop_cuts(cx, format!("two headers of epoch {} are certified", first.header.epoch));
     }
 
-    /// Publishes the certified header of `epoch`, unless another replica has meanwhile sent or
-    /// published it.
     pub(crate) fn on_publish_timer(&mut self, cx: &mut Cx<'_>, epoch: Epoch) {
         if self.unpublished.remove(&epoch)
             && let Some(header) = stored::header(cx.reader, cx.me().shard, epoch)
@@ -116,8 +106,6 @@ impl EpochState {
 }
 
 impl Parts {
-    /// Handles a peer's signature of a header of our shard. Keeps the signature until the header
-    /// has a quorum, and records evidence if its signer has signed two headers for one epoch.
     pub(crate) fn on_header_signature(
         &mut self,
         cx: &mut Cx<'_>,
@@ -133,7 +121,7 @@ impl Parts {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
-        // `stored::header` finds only certified headers, so this epoch needs no more signatures.
+        // This epoch is certified already.
         if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch) {
             if header.header == signed.header {
                 cx.ignore(Ignored::Known);
@@ -151,7 +139,6 @@ impl Parts {
             }
             return;
         }
-        // The signer claims that this epoch is decided. Request its cut if we lack it.
         self.epoch.note_claimed_epoch(cx, epoch);
         if epoch.0 > self.epoch.decided.0.saturating_add(SIGNATURES_AHEAD) {
             cx.ignore(Ignored::Early);
@@ -168,7 +155,7 @@ impl Parts {
     }
 
     /// Certifies our header of `epoch` if q replicas have signed it. If q have signed a different
-    /// header, this replica has diverged and stops voting.
+    /// one, this replica stops voting.
     pub(crate) fn certify_header(&mut self, cx: &mut Cx<'_>, epoch: Epoch) {
         let quorum = cx.id.committee.quorum();
         let Some(open) = self.epoch.open_headers.get(&epoch) else { return };
@@ -200,13 +187,10 @@ impl Parts {
         self.header_is_certified(cx, certified);
     }
 
-    /// Handles a certified header of this or another shard. Another shard's header goes to `Links`,
-    /// which tracks credits. A header of our shard either certifies the header that we have
-    /// computed, or shows that we are behind.
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let header = &certified.header;
         if header.shard != cx.me().shard {
-            if !self.links.on_header(cx, &certified) {
+            if !self.channels.on_header(cx, &certified) {
                 cx.ignore(Ignored::Known);
             }
             return;
@@ -223,19 +207,16 @@ impl Parts {
         // Another replica is spreading this header, so we need not publish it.
         self.epoch.unpublished.remove(&header.epoch);
         self.epoch.newest_certified = self.epoch.newest_certified.max(header.epoch);
-        // Accept stamps up to the header's from now on, even if our wall clock is behind.
         cx.clocks.see_header(&certified);
         if header.epoch > self.epoch.decided {
             cx.ignore(Ignored::Early);
-            // Request the cuts that we have missed.
             self.epoch.note_claimed_epoch(cx, header.epoch);
             return;
         }
         self.header_is_certified(cx, certified);
     }
 
-    /// Stores and publishes a certified header of our shard, and sends out its credits. The
-    /// signatures may have been collected here or by a peer.
+    /// Stores and publishes a certified header of our shard, and sends out its credits.
     pub(super) fn header_is_certified(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let epoch = certified.header.epoch;
         let state = &mut self.epoch;
@@ -268,7 +249,6 @@ impl Parts {
         if state.decided.0.saturating_sub(epoch.0) <= u8::MAX.into() {
             cx.write(stored::delete(Column::Undo, stored::undo_key(epoch)));
         }
-        // Notify the clients that wait for the cut's payments (`joined`), one event per batch.
         let mut by_batch: BTreeMap<Digest, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for (id, (batch, index)) in open.joined {
             by_batch.entry(batch).or_default().push((id, index));
@@ -291,6 +271,6 @@ impl Parts {
             // committee.
             cx.arm(1, Timer::Certify(epoch));
         }
-        self.links.push_credits(cx, &certified);
+        self.channels.push_credits(cx, &certified);
     }
 }

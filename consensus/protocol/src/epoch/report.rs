@@ -1,13 +1,8 @@
-//! Signs this replica's reports, and handles the reports of its peers (protocol.md 4.1).
+//! Signs this replica's [`Report`]s, and handles the reports of its peers (protocol.md 4.1).
 //!
-//! In a report, a replica lists what the next cut should contain. Above all, these are the payments
-//! that it has applied and that are in no cut yet.
-//!
-//! A report also states whether its signer *suspects* that the log's sequencer has failed (the
-//! field `doubt`). Only a cut can replace the sequencer, so a suspicion triggers an *early cut*,
-//! which does not wait for the end of the epoch.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! A report also states whether its signer [suspects](crate::order::complaints) that the log's
+//! sequencer has failed (the field `doubt`). Only a cut can replace the sequencer, so a suspicion
+//! triggers an early cut, which does not wait for the end of the epoch.
 
 use super::execute::PACE_US;
 use super::value::Held;
@@ -39,7 +34,6 @@ impl EpochState {
     /// limit. The limit exists because much data is retained for a fixed number of epochs. If a
     /// lasting suspicion made epochs pass many times faster, that data would be deleted too soon.
     fn take_early_cut(&mut self, now: u64) -> bool {
-        // This is a leaky bucket, stored as the time at which it will be empty again.
         let drained_at = self.early_cuts_drained_at.max(now).saturating_add(EARLY_CUT_US);
         let is_allowed = drained_at <= now.saturating_add(EARLY_CUTS * EARLY_CUT_US);
         if is_allowed {
@@ -50,40 +44,34 @@ impl EpochState {
 }
 
 impl Parts {
-    /// Handles the start of an epoch by signing our report for the next cut.
     pub(crate) fn on_epoch_timer(&mut self, cx: &mut Cx<'_>) {
         if self.epoch.executing.is_some()
             || (self.epoch.decision.is_some() && self.order.is_running())
         {
             // A decided cut is being executed, or waits for log entries that are running. The next
-            // report has to wait until that cut is done. Retry shortly, rather than at the start of
-            // the next epoch.
+            // report has to wait until that cut is done.
             cx.arm(PACE_US, Timer::Epoch);
             return;
         }
-        // Arm this timer for the start of the next epoch.
         schedule(cx);
         if self.epoch.reports.contains_key(&cx.me().replica) {
-            // We have reported already, so the cut is late. Batches are normally evicted after each
-            // cut. Evict them now, so that a late cut does not stall eviction too.
+            // We have reported already, so the cut is late. Evict batches now, so that it does not
+            // stall eviction too.
             cx.arm(0, Timer::Forget);
         } else if self.epoch.may_report(cx) {
             self.sign_report(cx);
         }
-        // Propose, vote or execute, if that has become possible.
         self.poll_epoch(cx);
     }
 
-    /// Signs, syncs and broadcasts our report for the current epoch and view. If such a report is
-    /// stored already, it is resent instead, because a replica must never sign two reports for one
-    /// view.
+    /// Signs our report for the current view, or resends a stored one, because a replica must never
+    /// sign two reports for one view.
     pub(super) fn sign_report(&mut self, cx: &mut Cx<'_>) {
-        let Parts { certify, epoch, links, order, .. } = self;
+        let Parts { certify, epoch, channels, order, .. } = self;
         let (number, view, me) = (epoch.current(), epoch.keeper.view(), cx.me().replica);
         epoch.reported_at.insert(me, cx.now);
         if let Some(stored) = stored::report(cx.reader, number, view) {
             cx.broadcast(Message::Report(Box::new(stored.clone())));
-            // Update the state as for a new report, at the end of this function.
             epoch.record_report(stored);
             epoch.limit_signing(cx);
             certify.open_epoch = epoch.open_epoch(me);
@@ -126,9 +114,8 @@ impl Parts {
             approvals: Bounded::truncated(epoch.approvals(cx)),
             signature: Signature([0; 64]),
         };
-        // List all credits from other shards that the next cut could consume.
         report.sources =
-            Bounded::truncated(links.offer(cx, epoch.header.supply, |_, held| held.last()));
+            Bounded::truncated(channels.offer(cx, epoch.header.supply, |_, held| held.last()));
         // Contested slots may take half of the report's remaining space. A committee's last cut
         // decides no contested slots, so list none while a seat is being replaced.
         let room = Report::bytes_max(committee.quorum()).saturating_sub(report.to_bytes().len());
@@ -140,7 +127,7 @@ impl Parts {
             report.runs = Bounded::truncated(certify.runs(cx.reader, &report.contested));
         }
         // Raise the stamp to that of the other shards' headers that prove the listed credits.
-        let headers = report.sources.iter().filter_map(|point| links.stamp(cx, point));
+        let headers = report.sources.iter().filter_map(|point| channels.stamp(cx, point));
         Stamp { lamport: report.lamport, dense: report.dense } =
             headers.fold(Stamp::new(lamport, dense), Stamp::join);
         invariant!(
@@ -148,26 +135,21 @@ impl Parts {
             "peers would refuse the report for epoch {number}"
         );
         report.signature = cx.id.signer.sign(&report.digest());
-        // Stop voting and applying at the listed contested slots until the cut is executed.
         certify.freeze(&report);
         cx.write(stored::put(Column::Report, stored::view_key(number, view), &report));
         cx.sync();
         cx.broadcast(Message::Report(Box::new(report.clone())));
-        // Our first report of the epoch starts the view timer.
         if !epoch.reports.contains_key(&me) {
             epoch.last_report_at = cx.now;
             epoch.begin_view(cx);
         }
         epoch.record_report(report);
-        // After reporting for a committee's last cut, we sign nothing new for payments or the log.
         epoch.limit_signing(cx);
-        // From now on, our applied records promise their payments for the next epoch's report.
         certify.open_epoch = epoch.open_epoch(me);
     }
 
-    /// Signs the first report of an epoch ahead of time in two cases: a change of keys, rules or
-    /// budgets has been announced, or this replica suspects the sequencer, whom the cut may then
-    /// replace.
+    /// Reports ahead of time if a reconfiguration is announced, or if this replica suspects the
+    /// sequencer.
     pub(crate) fn report_early(&mut self, cx: &mut Cx<'_>) {
         let may_report = self.epoch.may_report(cx) && self.epoch.decision.is_none();
         let suspects = |parts: &mut Parts| {
@@ -179,13 +161,11 @@ impl Parts {
         }
     }
 
-    /// Handles a report from a peer. Keeps each peer's newest report for the next cut, and signs
-    /// our own report if enough peers have reported.
     pub(crate) fn on_report(&mut self, cx: &mut Cx<'_>, from: NodeId, report: Report) {
         let Parts { certify, epoch, fetcher, .. } = self;
         if report.replica == cx.me().replica {
             // A peer has sent our own report back. If the store lacks the report and has not pruned
-            // it, the store has lost data, and `lost_record` stops our voting for good.
+            // it, the store has lost data.
             cx.ignore(Ignored::Own);
             let is_missing = stored::report(cx.reader, report.epoch, report.view).is_none();
             if is_missing && !stored::was_deleted(cx.reader, report.epoch) {
@@ -198,21 +178,17 @@ impl Parts {
         if report.epoch.0 == epoch.current().0.saturating_add(1) {
             epoch.early.insert(report.replica, report.clone());
         }
-        // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
         if !epoch.is_current(cx, fetcher, from, report.epoch) {
             return;
         }
         if report.base != epoch.base {
             cx.ignore(Ignored::OtherBase);
-            // The peer builds on another previous cut. Send it our header of that epoch, because
-            // comparing the two headers reveals who signed both.
+            // Comparing our header with the peer's reveals who signed both.
             if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch.decided) {
                 cx.send(from, Message::Header(Box::new(header)));
             }
             return;
         }
-        // After a change has been announced, a report must suspect the sequencer. In a triad, it
-        // must also not come from the seat that is being replaced, which is *left out*.
         if !epoch.admits(cx.id, &report) {
             cx.ignore(if Some(report.replica) == epoch.left_out(cx.id) {
                 Ignored::LeftOut
@@ -223,8 +199,6 @@ impl Parts {
         }
         certify.check_omission(cx, &report);
         if !certify.contested.is_empty() {
-            // Send the peer both payments of each contested slot that its report omits, because a
-            // cut voids a slot only if a quorum lists it.
             certify.send_unlisted(cx, &report);
         }
         let newer = epoch
@@ -233,7 +207,6 @@ impl Parts {
             .is_none_or(|known| known.view < report.view && known.has_list_of(&report));
         if newer {
             epoch.record_report(report);
-            // If we are a proposer that waits for more reports, look at them again at once.
             epoch.propose_at = 0;
         } else {
             cx.ignore(Ignored::Known);
@@ -272,8 +245,6 @@ impl Certify {
                 report.bits.iter().any(|e| e.header == *batch && e.bits.get(index))
             };
             let listed = report.bits.iter().filter(|entry| entry.header == *digest);
-            // Take the applied payments, less those whose slots cuts have decided (`passed`) and
-            // those that the report lists.
             let open = listed
                 .fold(applied.bits.without(&state.passed), |open, entry| open.without(&entry.bits));
             open.iter().find_map(|index| {
@@ -281,7 +252,6 @@ impl Certify {
                 if cx.is_passed(&slot) || lists(digest, index) {
                     return None;
                 }
-                // The payment may be listed through another batch.
                 let is_elsewhere = self.slots.get(&slot).is_some_and(|entry| {
                     entry
                         .positions

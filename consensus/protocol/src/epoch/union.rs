@@ -1,5 +1,4 @@
-//! Merges the replicas' reports into the set of payments of a cut (protocol.md 4.2). The proposer
-//! uses this to build the cut's value, and the other replicas to check that value.
+//! Merges the replicas' reports into the set of payments of a cut (protocol.md 4.2).
 //!
 //! A report lists its payments as one bitmap per batch. Replicas may have applied different
 //! payments of a batch, so the union is taken payment by payment, never over counts or sums.
@@ -32,7 +31,6 @@ pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
         for entry in report.bits.iter() {
             let known =
                 bits.entry(entry.key()).or_insert_with(|| Bitmap::zeros(entry.bits.count()));
-            // `join` ORs the bits into `known`, and fails if the lengths differ.
             if !known.join(&entry.bits) {
                 return None;
             }

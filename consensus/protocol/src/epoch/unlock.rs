@@ -1,17 +1,15 @@
-//! Decides contested slots, at which a payer has signed two payments with the same seq (protocol.md
-//! 5.2).
+//! Decides [contested](Slot) slots, at which a payer has signed two payments (protocol.md 5.2).
 //!
 //! The outcome follows from the reports that a cut merges. The first matching rule applies:
 //!
-//! 1. If a report contains a payment at the slot, the cut *keeps* that payment.
-//! 2. If a quorum of reports lists the slot as contested, the cut *voids* it: the payer's seq moves
+//! 1. If a report contains a payment at the slot, the cut keeps that payment.
+//! 2. If a quorum of reports lists the slot as contested, the cut voids it: the payer's seq moves
 //!    on without a payment. The seqs that a reporter has locked behind it are voided too.
 //! 3. Otherwise the slot waits for a later cut.
 //!
-//! A payment must not become final while a cut is voiding its slot. So a replica *freezes* the
-//! slots that its report lists: it neither votes nor applies there until it has executed the cut.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! A payment must not become final while a cut is voiding its slot. So a replica
+//! [freezes](crate::certify) the slots that its report lists: it neither votes nor applies there
+//! until it has executed the cut.
 
 use crate::certify::Certify;
 use crate::context::Cx;
@@ -67,8 +65,7 @@ pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, Paymen
 }
 
 impl Certify {
-    /// Freezes the slots that our report lists as contested, except those for which it also
-    /// contains a payment.
+    /// Freezes the slots that our report lists as contested, unless it has a payment for them.
     pub(crate) fn freeze(&mut self, report: &Report) {
         let mut open: BTreeSet<Slot> = report.contested.iter().copied().collect();
         if open.is_empty() {
@@ -80,8 +77,8 @@ impl Certify {
         self.frozen.append(&mut open);
     }
 
-    /// Unfreezes all slots after the cut of `value` has been executed, and marks its void slots.
-    /// `displaced` lists the payments that were applied here and that the cut has undone.
+    /// Unfreezes all slots after a cut, and marks its void slots. `displaced` lists the applied
+    /// payments that the cut has undone.
     pub(super) fn unlock(
         &mut self,
         cx: &mut Cx<'_>,
@@ -123,24 +120,20 @@ impl Certify {
         }
     }
 
-    /// Marks a slot as voided by the cut of `value`, and lets its payer continue with the next seq.
-    /// Each payment at the slot is dropped from the mempool or recorded as void, and waiting
-    /// clients are notified. `room` is the number of bytes that are left for storing such payments.
+    /// Marks a slot as void and drops its payments. `room` is the number of bytes that are left for
+    /// storing such payments.
     fn void(&mut self, cx: &mut Cx<'_>, slot: &Slot, value: &CutValue, room: &mut usize) {
         let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
         self.give_up(cx, slot, Reject::Void { seq: slot.seq, next });
         self.queue_for_apply(slot.payer);
-        // The payer's later slots are probably contested too, so from now on retry its locked
-        // payments one at a time.
         self.locks.note_void(&slot.payer, next);
         let Some(entry) = self.slots.get_mut(slot) else { return };
         entry.void = true;
-        // A position is (payment id, batch, index), and a payment can be in several batches.
+        // A payment can be in several batches.
         let (mut positions, mut ids) = (entry.positions.clone(), BTreeSet::new());
         positions.retain(|(id, _, _)| ids.insert(*id));
         for (count, (id, digest, index)) in positions.into_iter().enumerate() {
             let Some(state) = self.batches.get_mut(&digest) else { continue };
-            // This is the newest epoch whose cut has decided one of the batch's slots.
             state.decided_at = state.decided_at.max(value.epoch);
             if let Some((payment, ..)) = state.item(index).filter(|_| count < VOID_IDS_MAX) {
                 cx.effects.writes.extend(stored::put_void(&id, slot, value.epoch));

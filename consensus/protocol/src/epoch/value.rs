@@ -1,19 +1,8 @@
-//! Derives the *value* of a cut, its content, from the replicas' reports, and validates proposed
-//! values (protocol.md 4.2, 4.3).
-//!
-//! A value names:
-//!
-//! - the cut's payments, as one bitmap per batch (`BatchBits`), and its void slots;
-//! - the last log entry that the cut includes;
-//! - the credits to consume from each *source* shard. A source's credits form a hash chain, and the
-//!   value names a *point* of it: the number of credits so far, and the chain's digest after them.
+//! Derives the [`CutValue`] from the replicas' reports, and validates proposed values (protocol.md
+//! 4.2, 4.3).
 //!
 //! The records that a value depends on, such as batches and log entries, are its *causes*. The
 //! value's stamp must be higher than all of theirs.
-//!
-//! A cut *passes* a slot (payer, seq) when it moves the payer's next seq beyond it.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::EpochState;
 use super::execute::Named;
@@ -21,9 +10,9 @@ use super::union::{is_attested, union};
 use super::unlock::voids;
 use super::vote_keeper::Opening;
 use crate::certify::Certify;
+use crate::channels::{Channels, Offer, is_source};
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
-use crate::links::{Links, Offer, is_source};
 use crate::order::Order;
 use crate::order::failover::{last_cut, next_cut};
 use crate::order::log::{Log, LogReport};
@@ -35,7 +24,6 @@ use smt_types::report::{BatchBits, MAX_PROPOSED_BYTES, Report, SourceCount};
 use smt_types::{Bounded, Canonical, CutValue, LogHead, LogPoint, PaymentId, Slot, View};
 use std::collections::BTreeSet;
 
-/// This replica's batches and log entries, which reports and values refer to.
 #[derive(Clone, Copy)]
 pub(super) struct Held<'a> {
     pub(super) certify: &'a Certify,
@@ -46,8 +34,6 @@ impl Held<'_> {
     /// Returns whether a report can be used for a cut. This replica must have all batches and log
     /// entries that the report names. And the report's stamp must not be far ahead of the wall
     /// clock, unless the stamps of those records are equally far ahead.
-    ///
-    /// The proposer checks every report this way, however the report arrived.
     pub(super) fn backs(self, cx: &Cx<'_>, report: &Report) -> bool {
         let is_near = || {
             let limit = Limit::Report(self.causes(&report.bits, report.log));
@@ -84,21 +70,22 @@ fn name_once(certify: &Certify, list: &mut Vec<BatchBits>) -> Table<Slot, Paymen
     taken
 }
 
-/// Checks that the ledger can execute a value. The caller must ensure that this replica has the
-/// value's batches and credits, because missing data is left out of the check.
+/// Checks that the ledger can execute a value. The caller must have the value's batches and
+/// credits, because missing data is left out of the check.
 pub(super) fn check(
     cx: &Cx<'_>,
     certify: &Certify,
-    links: &Links,
+    channels: &Channels,
     value: &CutValue,
 ) -> Result<(), CutError> {
     let Named { payments, .. } = Named::of(certify, value);
-    let credits = links.credits_of(value).unwrap_or_default();
+    let credits = channels.credits_of(value).unwrap_or_default();
     cx.ledger.check_cut(value, &payments, &credits)
 }
 
 impl EpochState {
-    /// Returns the credits that this replica proposes to consume in a cut of `reports`.
+    /// Returns the credits that this replica proposes to consume in a cut of `reports`, as one
+    /// [point](SourceCount) for each source.
     ///
     /// In the first view, it proposes all credits that it has. If the source is honest, replicas
     /// differ only in how much of the same chain they hold, so the others can fetch the rest.
@@ -110,12 +97,12 @@ impl EpochState {
     fn credits_to_consume(
         &self,
         cx: &Cx<'_>,
-        links: &Links,
+        channels: &Channels,
         reports: &[&Report],
     ) -> Vec<SourceCount> {
         let choose = |source, held: &Offer<'_>| {
             let named = reports.iter().filter_map(|report| report.source(source));
-            let disputes = named.clone().filter(|point| !links.holds(point)).count();
+            let disputes = named.clone().filter(|point| !channels.holds(point)).count();
             if self.keeper.view() == View(0) && disputes <= cx.id.committee.liars() {
                 return held.last();
             }
@@ -124,8 +111,7 @@ impl EpochState {
                 .map(|point| point.count)
                 .max()
         };
-        // `offer` calls `choose` with each source's available credits, for the count to consume.
-        links.offer(cx, self.header.supply, choose)
+        channels.offer(cx, self.header.supply, choose)
     }
 
     /// Returns the value that is the union of `reports`, whose payments this replica must have. It
@@ -152,39 +138,36 @@ impl EpochState {
             lamport: union.lamport,
             dense: union.dense,
             log: self.log_of(log, reports)?,
-            // The change of keys, rules or budgets that a quorum of the reports approves, if any.
             announced: self.announcement(cx, reports.iter().copied()),
         })
     }
 
-    /// Returns the log's end and sequencer after a cut of `reports`. Returns `None` if this replica
-    /// lacks entries that the reports name, or if the log has forked.
+    /// Returns the log's head after a cut of `reports`, or `None` if this replica lacks entries
+    /// that they name or the log has forked.
     pub(super) fn log_of(&self, log: &Log, reports: &[&Report]) -> Option<LogHead> {
         let log_report =
             |report: &&Report| (report.replica, LogReport { log: report.log, doubt: report.doubt });
         let (epoch, reports) = (self.current(), reports.iter().map(log_report).collect());
-        // If the previous cut has announced new keys, rules or budgets, this cut ends the
-        // sequencer's term, and `last_cut` does not count that as the sequencer's failure.
         match self.announced {
             Some(_) => last_cut(log, epoch, &reports, self.replaced()).ok(),
             None => next_cut(log, epoch, &reports).ok(),
         }
     }
 
-    /// Returns the value to propose for `reports`, with its credits. Drops reports beyond a quorum
-    /// while the proposal would not fit into a message.
+    /// Returns the value to propose for `reports`. Drops reports beyond a quorum while the proposal
+    /// would not fit into a message.
     pub(super) fn fitting_value(
         &self,
         cx: &Cx<'_>,
         held: Held<'_>,
-        links: &Links,
+        channels: &Channels,
         reports: &mut Vec<&Report>,
     ) -> Option<CutValue> {
         // The longest go first, but suspicions stay, because a new term needs a quorum of them.
         reports.sort_by_cached_key(|report| (!report.doubt, report.to_bytes().len()));
         while reports.len() >= cx.id.committee.quorum() {
             let mut value = self.value_of(cx, held.certify, &held.order.log, reports)?;
-            value.consumed = Bounded::truncated(self.credits_to_consume(cx, links, reports));
+            value.consumed = Bounded::truncated(self.credits_to_consume(cx, channels, reports));
             if borsh::object_length(&(&value, &*reports)).ok()? <= MAX_PROPOSED_BYTES {
                 return Some(value);
             }
@@ -203,8 +186,7 @@ impl EpochState {
     }
 
     /// Returns whether a proposal carries what its view requires. That is either proof that its
-    /// value was prepared in a lower view, or a quorum of reports for this cut. This check needs no
-    /// fetched data.
+    /// value was prepared in a lower view, or a quorum of reports for this cut.
     pub(super) fn is_justified(&self, cx: &Cx<'_>, proposal: &Proposal) -> bool {
         let Proposal { epoch, view, value, reports, view_changes, .. } = proposal;
         if value.base != self.base || view_changes.iter().any(|change| change.epoch != *epoch) {

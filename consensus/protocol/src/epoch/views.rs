@@ -10,8 +10,6 @@
 //!
 //! A replica does not advance through views without a quorum, so replicas that come back after an
 //! outage meet in the same view.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{EpochState, ViewTimer};
 use crate::context::{Cx, Timer};
@@ -35,18 +33,17 @@ const TIMEOUT_FACTOR_MAX: u64 = 16;
 const TIMEOUT_CAP_US_MIN: u64 = 8_000_000;
 
 /// The pause between two retransmissions, in microseconds per byte. It limits them to one megabit
-/// per second on each link.
+/// per second on each connection.
 const REPEAT_US_PER_BYTE: u64 = 8;
 
 impl EpochState {
-    /// Resets the view timer, after this replica has entered a view or restarted in one.
     pub(super) fn begin_view(&mut self, cx: &mut Cx<'_>) {
         self.view_timer = ViewTimer { sent_at: cx.now, ..ViewTimer::default() };
         self.arm_view_timer(cx);
     }
 
-    /// Arms the view timer. In every view it fires at intervals of the first view's timeout, so
-    /// that `on_view_timer` can retransmit long before a later view times out.
+    /// The timer fires at intervals of the first view's timeout, so that `on_view_timer` can
+    /// retransmit long before a later view times out.
     fn arm_view_timer(&mut self, cx: &mut Cx<'_>) {
         let wait = if planted(Bug::LongBackOff) { self.view_us(cx) } else { first_view_us(cx) };
         self.view_timer.due = cx.now.saturating_add(wait);
@@ -67,8 +64,7 @@ impl EpochState {
         }
     }
 
-    /// Returns the timeout of the current view, in microseconds. It doubles with each view up to
-    /// the cap, unless the proposer has taken part in neither this view nor the previous view.
+    /// Returns the timeout of the current view, in microseconds.
     fn view_us(&self, cx: &Cx<'_>) -> u64 {
         let view = self.keeper.view();
         let first = first_view_us(cx);
@@ -86,8 +82,6 @@ impl EpochState {
         }
     }
 
-    /// Returns the messages that this replica has signed for the current view of the cut in
-    /// progress.
     fn own_messages(&self, cx: &Cx<'_>) -> Vec<Message> {
         let (epoch, view, me) = (self.current(), self.keeper.view(), cx.me().replica);
         let change =
@@ -101,14 +95,13 @@ impl EpochState {
         [change, report, proposal].into_iter().flatten().chain(votes).collect()
     }
 
-    /// Retransmits this replica's messages for the current view, because they may have been lost or
-    /// never sent.
     pub(crate) fn repeat(&mut self, cx: &mut Cx<'_>) {
         self.view_timer.sent_at = cx.now;
         self.own_messages(cx).into_iter().for_each(|message| cx.broadcast(message));
     }
 
-    /// Returns whether even a slow link has had time to deliver this replica's last transmission.
+    /// Returns whether even a slow connection has had time to deliver this replica's last
+    /// transmission.
     fn is_repeat_due(&self, cx: &Cx<'_>) -> bool {
         let bytes: usize =
             self.own_messages(cx).iter().map(|message| message.to_bytes().len()).sum();
@@ -116,7 +109,6 @@ impl EpochState {
             >= (bytes as u64).saturating_mul(REPEAT_US_PER_BYTE)
     }
 
-    /// Wraps a view change in a message, together with its prepared value if this replica has that.
     fn view_change_message(&self, change: ViewChange) -> Message {
         let value = change.prepared.as_ref().and_then(|prepared| self.values.get(&prepared.value));
         let value = value.cloned().map(Box::new);
@@ -124,15 +116,13 @@ impl EpochState {
     }
 }
 
-/// Returns how long the first view of a cut may take, in microseconds.
 fn first_view_us(cx: &Cx<'_>) -> u64 {
     cx.id.params.view_timeout_us.max(cx.wait_us(Wait::View))
 }
 
 impl Parts {
     /// Moves to a higher view if the current view has timed out or, in a triad, if a peer is ahead.
-    /// Otherwise retransmits this replica's messages. `number` and `view` are the epoch and the
-    /// view for which the timer was armed.
+    /// Otherwise retransmits.
     pub(crate) fn on_view_timer(&mut self, cx: &mut Cx<'_>, number: Epoch, view: View) {
         let epoch = &mut self.epoch;
         let is_stale = (number, view) != (epoch.current(), epoch.keeper.view())
@@ -151,8 +141,6 @@ impl Parts {
                 return self.enter_view(cx, next);
             }
             if epoch.is_repeat_due(cx) {
-                // The messages include our report. `reported_at` tracks which members still send
-                // theirs.
                 epoch.reported_at.insert(cx.me().replica, cx.now);
                 epoch.repeat(cx);
             }
@@ -182,11 +170,9 @@ impl Parts {
         self.record_view_change(change);
         self.sign_report(cx);
         self.epoch.begin_view(cx);
-        // Propose or vote in the new view, if that is possible already.
         self.poll_epoch(cx);
     }
 
-    /// Handles a peer's view change. `value` is the prepared value that it names, if any.
     pub(crate) fn on_view_change(
         &mut self,
         cx: &mut Cx<'_>,
@@ -196,7 +182,7 @@ impl Parts {
     ) {
         if change.replica == cx.me().replica {
             // A peer has sent our own view change back. If the store lacks it and has not pruned
-            // it, the store has lost data, and `lost_record` stops our voting for good.
+            // it, the store has lost data.
             cx.ignore(Ignored::Own);
             let is_missing = !stored::view_changes(cx.reader, change.epoch)
                 .iter()
@@ -206,7 +192,6 @@ impl Parts {
             }
             return;
         }
-        // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
         if !self.epoch.is_current(cx, &mut self.fetcher, from, change.epoch) {
             return;
         }
@@ -218,15 +203,13 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Adds a view change to the tally, if it is for the cut in progress.
     pub(super) fn record_view_change(&mut self, change: ViewChange) {
         if change.epoch == self.epoch.current() {
             self.epoch.keeper.take(change);
         }
     }
 
-    /// Enters a higher view if so many replicas are there that one of them is honest. This brings
-    /// the replicas back into the same view.
+    /// Enters a higher view if so many replicas are there that one of them is honest.
     pub(super) fn follow_views(&mut self, cx: &mut Cx<'_>) {
         if let Some(view) = self.epoch.keeper.ahead().filter(|_| cx.is_voting()) {
             self.enter_view(cx, view);

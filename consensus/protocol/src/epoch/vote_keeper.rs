@@ -2,15 +2,12 @@
 //! next (protocol.md 4.3, 4.4).
 //!
 //! A quorum (q) of prepare votes makes a value *prepared*, and q commit votes decide it. If a view
-//! fails, each replica signs a *view change* to enter the next view. The view change carries the
-//! replica's highest *prepare quorum*: the q prepare votes of the latest view in which it knows a
+//! fails, each replica signs a [`ViewChange`] to enter the next view. The view change carries the
+//! replica's highest prepare quorum: the q prepare votes of the latest view in which it knows a
 //! value to be prepared.
 //!
 //! This module sees only digests, voters and views, but no values, disks or keys. Its caller
-//! verifies the inputs, and signs, stores and sends the outputs. There are two callers: the
-//! replica, and the simulator's search for forks.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! verifies the inputs, and signs, stores and sends the outputs.
 
 use crate::planted::{Bug, planted};
 use smt_types::cut::{CutVote, Phase, PhaseCertificate, ViewChange};
@@ -25,14 +22,11 @@ const VIEWS_AHEAD: u32 = 16;
 #[derive(Clone, Debug)]
 pub struct VoteKeeper {
     me: ReplicaIndex,
-    /// The number of replicas in the committee.
     size: usize,
     quorum: usize,
     view: View,
-    /// The voters' signatures, by view, phase and the digest of the value.
     votes: BTreeMap<(View, Phase, Digest), BTreeMap<ReplicaIndex, Signature>>,
     view_changes: BTreeMap<View, BTreeMap<ReplicaIndex, ViewChange>>,
-    /// The prepare quorum of the highest view, if any is known.
     prepared: Option<PhaseCertificate>,
 }
 
@@ -218,8 +212,8 @@ impl VoteKeeper {
         replica == self.me || self.seen(View(self.view.0.saturating_sub(1))).contains_key(&replica)
     }
 
-    /// Returns the highest view for which each peer has signed a vote or a view change. Views below
-    /// `lowest` are ignored.
+    /// Returns the highest view, from `lowest` on, for which each peer has signed a vote or a view
+    /// change.
     fn seen(&self, lowest: View) -> BTreeMap<ReplicaIndex, View> {
         let changed = self.view_changes.range(lowest..);
         let changed =
@@ -246,7 +240,7 @@ impl VoteKeeper {
     /// for each view counts.
     pub fn take(&mut self, change: ViewChange) {
         // To bound memory, keep only one view change per replica among the views that are far
-        // ahead. Remove the replica's older view change there, and any view that is left empty.
+        // ahead.
         if !self.is_near(change.view) {
             if self.newest_change(change.replica).is_some_and(|newest| newest.view >= change.view) {
                 return;
@@ -306,7 +300,6 @@ impl VoteKeeper {
         Some(highest.map_or(Opening::Free, |certificate| Opening::Bound(certificate.value)))
     }
 
-    /// Returns the newest vote of a replica in a phase, as (view, digest of the value, signature).
     pub(crate) fn newest_vote(
         &self,
         replica: ReplicaIndex,
@@ -318,7 +311,6 @@ impl VoteKeeper {
         })
     }
 
-    /// Returns the newest view change of a replica.
     pub(crate) fn newest_change(&self, replica: ReplicaIndex) -> Option<&ViewChange> {
         self.view_changes.values().rev().find_map(|changes| changes.get(&replica))
     }
@@ -329,8 +321,6 @@ impl VoteKeeper {
         self.view_changes.get(&self.view).and_then(|changes| changes.get(&self.me))
     }
 
-    /// Restores at startup the view changes and votes that this replica has signed in this epoch,
-    /// and its highest stored prepare quorum.
     pub(crate) fn restore(
         &mut self,
         changes: Vec<ViewChange>,

@@ -1,10 +1,7 @@
 //! The *backlog*: the log entries that are final but have not run yet (protocol.md 9.4).
 //!
-//! Entries run on the *executor*, which in a node is the programs thread. This module passes them
-//! to the executor in *jobs*, one job at a time. It also applies backpressure, so that the log
-//! cannot get far ahead of the executor. A *member* here is a replica of the committee.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! This module passes them to the [executor](crate::executor), one job at a time. It also applies
+//! backpressure, so that the log cannot get far ahead of the executor.
 
 use super::Order;
 use super::log::OPEN_MAX;
@@ -17,22 +14,18 @@ use std::collections::VecDeque;
 /// A member stops voting while this many final entries have not run.
 pub const BACKLOG_MAX: u64 = 32;
 
-/// The maximum number of entries in one job.
 const JOB_MAX: u64 = 256;
 
-/// The work that waits for the executor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Backlog {
-    /// The job whose results are awaited.
     pub(super) job: Option<JobId>,
     /// Pairs of a log position and the time at which all entries up to that position were final and
-    /// present here. They are in ascending order, and are removed once the position has run.
+    /// present here.
     ready: VecDeque<(u64, u64)>,
 }
 
 impl Order {
-    /// Records when entries became ready to run, and passes the next entries to the executor unless
-    /// it is busy. The job stops before the first entry that has to wait for a cut.
+    /// Passes the next entries to the executor, up to the first that has to wait for a cut.
     pub(super) fn execute_final_entries(&mut self, cx: &mut Cx<'_>) {
         let (ran, ready) = (cx.ledger.ran(), self.log.ready().position);
         let times = &mut self.backlog.ready;
@@ -51,14 +44,12 @@ impl Order {
         };
         let entries: Vec<_> = positions.map_while(runnable).collect();
         let Some(last) = entries.last().map(|entry| entry.signed.header.position) else { return };
-        // The job gets a copy of the live objects, and its results bring the changes back.
         let runner = cx.ledger.lend_objects();
         let id = JobId { epoch: cx.ledger.epoch(), first, last };
         self.backlog.job = Some(id);
         cx.effects.run = Some(Job { id, runner, entries });
     }
 
-    /// Returns whether the executor has a job.
     pub(crate) fn is_running(&self) -> bool {
         self.backlog.job.is_some()
     }
@@ -76,7 +67,6 @@ impl Order {
     /// Returns whether the sequencer must wait for its executor before it makes another entry.
     /// Excess operations then queue in the mempool, which is bounded and fair.
     pub(super) fn is_far_ahead(&self, cx: &Cx<'_>) -> bool {
-        // `OPEN_MAX`, the limit on entries that await votes, also limits those that have not run.
         self.log.end().position >= cx.ledger.ran().saturating_add(OPEN_MAX)
     }
 

@@ -2,7 +2,7 @@
 //! broadcast (Information and Computation, 1987).
 //!
 //! A member *complains* while work waits too long or the sequencer ignores pings. That stops no
-//! vote, so a false complaint is harmless. A member also *echoes* the complaints of more peers than
+//! vote, so a false complaint is harmless. A member also echoes the complaints of more peers than
 //! can be Byzantine. Once a quorum complains, it *suspects* the sequencer in its reports, and a cut
 //! ends the term (`failover.rs`).
 //!
@@ -10,7 +10,7 @@
 //! of what they could observe. Instead, every deadline has a fixed cap, and a new sequencer has a
 //! *tenure* in which it can work however impatient its peers are.
 //!
-//! All times are in microseconds. `planted(..)` is false except in tests.
+//! All times are in microseconds.
 
 use super::{HEADROOM_NS, Order, WAIT_US_MAX};
 use crate::context::Cx;
@@ -24,7 +24,6 @@ use smt_types::evidence::TWO_ENTRIES;
 use smt_types::message::{Message, NodeId, Standing};
 use std::collections::BTreeMap;
 
-/// How long a new sequencer is safe from complaints, unless there is evidence against it.
 const TENURE_US: u64 = 5_000_000;
 
 /// How long work may wait without an excuse.
@@ -37,7 +36,6 @@ const EXCUSE_FACTOR: u64 = 16;
 /// The sequencer is pinged this many times per [`Wait::Sequencer`] while it is quiet.
 const PINGS: u64 = 5;
 
-/// How often a complaint is repeated.
 const REPEAT_US: u64 = 250_000;
 
 /// How long a complaint counts unless it is repeated. If it lasted for the term, a member could be
@@ -55,22 +53,20 @@ pub(super) struct Term {
     tenure_ends_at: u64,
     /// The time up to which the work that has run excuses the wait of other work.
     excused_to: u64,
-    /// When the sequencer last answered a ping.
     answered_at: u64,
-    /// When we sent the first and the last ping of the newest series.
     first_ping_at: u64,
     last_ping_at: u64,
-    /// When each member last complained, including this replica.
     complaints: BTreeMap<ReplicaIndex, u64>,
 }
 
 impl Term {
-    /// Begins the term of a sequencer that has just been appointed. Its time starts when it can
-    /// afford any item, so that its predecessor cannot spoil the tenure by emptying the budget.
+    /// A new sequencer's time starts when it can afford any item, so that its predecessor cannot
+    /// spoil the tenure by emptying the budget.
     pub(super) fn begin(cx: &Cx<'_>) -> Term {
         let (budget, budgets) = (cx.ledger.budget(), cx.ledger.budgets());
         let debt_us = budget.taken(&budgets).time_ns(&budgets).saturating_sub(HEADROOM_NS) / 1_000;
-        // The overdraft caps the debt. The log's time has no cap after a quorum's clocks were ahead.
+        // The overdraft caps the debt. The log's time has no cap after a quorum's clocks were
+        // ahead.
         let charged_at = budget.time_us.min(cx.now.saturating_add(MAX_DRIFT_US));
         let starts_at = charged_at.saturating_add(debt_us).max(cx.now);
         let tenure_ends_at = starts_at.saturating_add(TENURE_US);
@@ -92,12 +88,10 @@ impl Order {
             || epoch.announced.is_some()
     }
 
-    /// Returns whether a complaint of `member` counts at present.
     pub(crate) fn complains(&self, member: ReplicaIndex) -> bool {
         self.term.complaints.contains_key(&member)
     }
 
-    /// Handles a peer's complaint, ping or answer to a ping.
     pub(crate) fn on_standing(&mut self, cx: &mut Cx<'_>, from: NodeId, standing: Standing) {
         let Standing { term, complains, asks } = standing;
         if term != self.log.cut().term || !cx.id.committee.has(from.replica) {
@@ -117,7 +111,6 @@ impl Order {
         }
     }
 
-    /// Checks the sequencer's deadlines, and pings it or complains if that is due.
     pub(super) fn watch_sequencer(&mut self, cx: &mut Cx<'_>) {
         if !cx.is_working() {
             // The work may be waiting for our own votes, so this time does not count.
@@ -129,7 +122,6 @@ impl Order {
         self.update_complaints(cx, (has_failed && is_past_tenure) || self.has_equivocated(cx));
     }
 
-    /// Returns whether the sequencer must be watched even if no work waits.
     pub(super) fn is_disputed(&self, cx: &Cx<'_>) -> bool {
         !self.term.complaints.is_empty() || self.has_equivocated(cx)
     }
@@ -142,20 +134,17 @@ impl Order {
         self.term.excused_to = earned_to.min(cx.now.saturating_add(cost_us)).max(from);
     }
 
-    /// Returns since when the oldest work has been waiting for the current sequencer.
     fn waiting_in_term_since(&self, cx: &Cx<'_>) -> Option<u64> {
         self.waiting_since(cx).map(|since| since.max(self.term.starts_at))
     }
 
-    /// Returns whether work that has been waiting `since` that time has missed its deadline.
     fn is_late(&self, cx: &Cx<'_>, since: u64) -> bool {
         let deadline = since.max(self.term.excused_to).saturating_add(WAIT_US);
         self.caught_up_at(cx) >= deadline.min(since.saturating_add(WAIT_US_MAX))
             && !planted(Bug::ExcuseEveryWait)
     }
 
-    /// Pings a sequencer that is quiet although work has been waiting `since` that time. Returns
-    /// whether it has been quiet for [`Wait::Sequencer`].
+    /// Pings a quiet sequencer, and returns whether it has been quiet for [`Wait::Sequencer`].
     fn ignores_pings(&mut self, cx: &mut Cx<'_>, since: u64) -> bool {
         let (head, term) = (self.log.cut(), &mut self.term);
         let pause_us = cx.wait_us(Wait::Sequencer) / PINGS;
@@ -175,8 +164,8 @@ impl Order {
         cx.now.saturating_sub(term.first_ping_at) >= pause_us.saturating_mul(PINGS - 1)
     }
 
-    /// Returns whether the sequencer has signed two entries at one position. Such a sequencer can
-    /// keep one replica busy replacing entries, while the others notice no delay.
+    /// A sequencer that has signed two entries at one position can keep one replica busy replacing
+    /// entries, while the others notice no delay.
     fn has_equivocated(&self, cx: &Cx<'_>) -> bool {
         cx.misbehaviour.contains(&(self.log.cut().sequencer, TWO_ENTRIES))
     }

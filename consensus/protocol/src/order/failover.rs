@@ -1,10 +1,8 @@
 //! What a cut decides about the log: where it ends, and who the sequencer is (protocol.md 9.2).
 //!
-//! A replica that *suspects* the sequencer (`complaints.rs`) states that in its report for the next
-//! cut, in the field `doubt`. If a quorum (q) of reports do, the cut appoints the next sequencer,
-//! which begins a new term.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! A replica that [suspects](super::complaints) the sequencer states that in its report for the
+//! next cut, in the field `doubt`. If a quorum (q) of reports do, the cut appoints the next
+//! sequencer, which begins a new term.
 
 use super::log::{Log, LogReport};
 use crate::planted::{Bug, planted};

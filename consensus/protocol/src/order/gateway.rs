@@ -1,18 +1,14 @@
-//! The gateway's role for operations: it admits them from clients, sends them to the other
-//! *members* of the committee, and retransmits them until they have run (protocol.md 9.1). The
-//! other members keep the operations in their mempools too, so that they notice if the sequencer
-//! ignores one.
+//! The gateway's role for operations: it admits them from clients, sends them to the other members
+//! of the committee, and retransmits them until they have run (protocol.md 9.1). The other members
+//! keep the operations in their mempools too, so that they notice if the sequencer ignores one.
 //!
-//! This file also serves *confirmed reads*, which must see every operation whose result any client
-//! has already received. For such a read, the gateway signs a *confirmation*, an empty operation of
-//! its own, and sends it through the log. Once the confirmation has run here, so have all those
-//! earlier operations.
-//!
-//! A `Token` identifies a client's request that waits for an answer.
+//! This file also serves [confirmed reads](crate::Input::Confirm). For such a read, the gateway
+//! signs a *confirmation*, an empty operation of its own, and sends it through the log. Once the
+//! confirmation has run here, so has every operation whose result any client had received before.
 
 use super::Order;
 use super::load::{agreed_us, entry_time, is_paid};
-use super::mempool::{Claim, Owner};
+use super::mempool::{Booking, Owner};
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::ports::LaneState;
@@ -23,14 +19,11 @@ use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
 use smt_types::operation::{LIFETIME_US, Operation};
 use smt_types::{Address, Bounded, OperationId, ReplicaIndex, Seq, Signature, SignedOperation};
 
-/// How far ahead of its lane's next seq an operation may be.
 const AHEAD_MAX: u64 = 1_024;
 
-/// The approximate size limit of one message of operations, in bytes.
 const MESSAGE_BYTES: usize = 1 << 20;
 
 impl Order {
-    /// Handles an operation that a client submits. Resubmitting the same bytes is always safe.
     pub(crate) fn on_operate(
         &mut self,
         cx: &mut Cx<'_>,
@@ -51,8 +44,7 @@ impl Order {
         }
         if let Some(waiting) = self.mempool.get_mut(&key, seq) {
             waiting.tokens.push(token);
-            // The next flush sends the operations in `fresh` to the peers. A peer that has sent us
-            // this operation first may have withheld it from the others.
+            // A peer that has sent us this operation first may have withheld it from the others.
             if is_new || waiting.add_sender(Owner::Sender(me)) {
                 self.fresh.push(signed);
             }
@@ -81,7 +73,6 @@ impl Order {
             return Err(Unordered::WrongShard { home, here: cx.me().shard });
         }
         let (key, seq, time_us) = (operation.lane_id(), operation.seq, entry_time(cx));
-        // An operation is *timely* if it has not expired, and does not expire too far ahead.
         let state = match cx.ledger.lane(&key) {
             Some(state) if seq >= state.next && operation.is_timely(time_us) => state,
             // The operation cannot run now, but it may be a resubmission of one that has run.
@@ -99,10 +90,10 @@ impl Order {
             None if seq.0.saturating_sub(next.0) > AHEAD_MAX => {
                 Err(Unordered::SeqTooHigh { got: seq, next, ahead: AHEAD_MAX })
             }
-            None if !self.mempool.has_room(&claim(cx, me, operation), &key, seq, Some(state)) => {
+            None if !self.mempool.has_room(&booking(cx, me, operation), &key, seq, Some(state)) => {
                 Err(Unordered::Overloaded { held: self.mempool.len() })
             }
-            // Finally, the payer must be able to pay, as of the time of the newest cut or entry.
+            // The payer must be able to pay, as of the time of the newest cut or entry.
             None => cx
                 .ledger
                 .unpaid(&key, agreed_us(cx))
@@ -110,11 +101,8 @@ impl Order {
         }
     }
 
-    /// Puts an operation into the mempool. If that evicts other operations, their clients get
-    /// `overloaded` and may resubmit.
-    ///
-    /// `from` is the member that the operation came from, which may be this replica. `state` is the
-    /// state of its lane, or `None` for a confirmation, whose seq does not matter.
+    /// Adds an operation from the member `from`. `state` is that of its lane, or `None` for a
+    /// confirmation.
     fn keep(
         &mut self,
         cx: &mut Cx<'_>,
@@ -123,14 +111,13 @@ impl Order {
         state: Option<LaneState>,
     ) {
         let due = cx.now.saturating_add(cx.wait_us(Wait::Resend));
-        let claim = claim(cx, from, &signed.operation);
-        for displaced in self.mempool.insert(cx.now, due, &claim, signed, state) {
+        let booking = booking(cx, from, &signed.operation);
+        for displaced in self.mempool.insert(cx.now, due, &booking, signed, state) {
             displaced.answer(cx, &Err(Unordered::Overloaded { held: self.mempool.len() }));
         }
     }
 
-    /// Handles a client's request for a confirmed read. One confirmation serves all requests that
-    /// arrive before it is signed.
+    /// One confirmation serves all requests that arrive before it is signed.
     pub(crate) fn on_confirm(&mut self, cx: &mut Cx<'_>, token: Token) {
         match cx.why_not_voting() {
             Some(reason) => cx.out(Effect::Done(token, Err(Unordered::NotVoting(reason)))),
@@ -141,17 +128,15 @@ impl Order {
         }
     }
 
-    /// Requests the log up to `position` from peers, because a client is waiting for it.
     pub(crate) fn on_await(&mut self, cx: &mut Cx<'_>, position: u64) {
         if position > self.log.ready().position {
-            // `Order::missing` requests the position until this deadline. Start a round at once.
             self.awaited = (position, cx.now.saturating_add(super::AWAIT_US));
             cx.ask_within(0);
         }
     }
 
-    /// Signs a confirmation for all clients that wait for a confirmed read. It has no effect apart
-    /// from taking a place in the log, and no program sees it because it names no object.
+    /// A confirmation has no effect apart from taking a place in the log, and no program sees it
+    /// because it names no object.
     fn sign_confirmation(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me();
         let Some(keys) = cx.id.committee.keys(me.replica) else { return };
@@ -181,8 +166,8 @@ impl Order {
         }
     }
 
-    /// Schedules a *flush*, which sends the new operations. The timer fires once the core thread
-    /// has handled the inputs that are already queued, so operations that arrive together share a
+    /// Schedules a flush, which sends the new operations. The timer fires once the core thread has
+    /// handled the inputs that are already queued, so operations that arrive together share a
     /// message.
     pub(crate) fn flush_soon(&mut self, cx: &mut Cx<'_>) {
         self.arm_waiting_check_timer(cx);
@@ -191,10 +176,7 @@ impl Order {
         }
     }
 
-    /// Signs a confirmation if reads are waiting, and sends the operations that have arrived since
-    /// the last flush. Then advances the log, which lets a sequencer make its next entry.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
-        // Clearing `held_at` ends the pause that a sequencer takes when the budget is too low.
         (self.is_flushing, self.pace.held_at) = (false, None);
         if cx.is_working() {
             self.sign_confirmation(cx);
@@ -213,7 +195,6 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Handles operations that another member has sent.
     pub(crate) fn on_operations(
         &mut self,
         cx: &mut Cx<'_>,
@@ -231,8 +212,7 @@ impl Order {
         }
     }
 
-    /// Adds an operation from a peer to the mempool, if it is admissible. Returns whether it was
-    /// added.
+    /// Adds an operation from a peer to the mempool, and returns whether it was admissible.
     pub(super) fn take_operation(
         &mut self,
         cx: &mut Cx<'_>,
@@ -244,8 +224,7 @@ impl Order {
         let state = if confirmer(cx, operation).is_some() {
             None
         } else {
-            // Drop an operation that no replica would run: its object is unknown, or its seq or
-            // expiry is past or far ahead.
+            // Drop an operation that no replica would run.
             let is_near = |state: &LaneState| {
                 operation.seq.0.checked_sub(state.next.0).is_some_and(|ahead| ahead <= AHEAD_MAX)
             };
@@ -254,7 +233,6 @@ impl Order {
                 _ => return false,
             }
         };
-        // If another operation with the same seq is about to expire, the new operation replaces it.
         if let Some(old) = state.and_then(|_| self.mempool.evict_expiring(operation, time_us)) {
             old.answer(cx, &Err(Unordered::Expired));
         }
@@ -264,20 +242,17 @@ impl Order {
             }
             return false;
         }
-        let claim = claim(cx, from.replica, operation);
+        let booking = booking(cx, from.replica, operation);
         let is_new = (state.is_none() || cx.ledger.unpaid(&key, agreed_us(cx)).is_none())
-            && self.mempool.has_room(&claim, &key, operation.seq, state);
+            && self.mempool.has_room(&booking, &key, operation.seq, state);
         if is_new {
             self.keep(cx, from.replica, signed, state);
         }
         is_new
     }
 
-    /// Checks on the waiting operations and entries, and retransmits them or gives them up.
     pub(crate) fn on_waiting_check_timer(&mut self, cx: &mut Cx<'_>) {
         self.is_waiting_check_armed = false;
-        // An object accepts no operations during an upgrade. Check whether an upgrade has begun or
-        // ended.
         let version = (cx.ledger.epoch(), cx.ledger.ran());
         let has_changed = self.objects_checked_for.replace(version) != Some(version);
         if has_changed && self.mempool.refresh_objects(cx.now, |lane| cx.ledger.lane(lane)) {
@@ -286,20 +261,17 @@ impl Order {
         if self.mempool.start_sweep(cx.now) {
             self.sweep(cx);
         }
-        // If we are the sequencer, retransmit the entries that have not become final in time.
         self.send_open_entries(cx);
         self.watch_sequencer(cx);
         self.arm_waiting_check_timer(cx);
     }
 
-    /// Makes one pass over the mempool. Drops the operations that have expired or whose payers
-    /// cannot pay, and retransmits the operations that are due. Our own clients' operations go to
-    /// all members, and the others only to the sequencer.
+    /// Drops the operations that have expired or cannot be paid for, and retransmits those that are
+    /// due.
     pub(super) fn sweep(&mut self, cx: &mut Cx<'_>) {
         let time_us = entry_time(cx);
         for waiting in self.mempool.remove_expired(cx.now, time_us) {
-            // `Overdue` means that the operation's own expiry has passed, and `Expired` that we
-            // have merely stopped retrying. An expiry of 0 marks a confirmation.
+            // An expiry of 0 marks a confirmation.
             let is_overdue = (1..=time_us).contains(&waiting.signed.operation.expires_us);
             let why = if is_overdue { Unordered::Overdue } else { Unordered::Expired };
             waiting.answer(cx, &Err(why));
@@ -310,7 +282,6 @@ impl Order {
         let (unpaid, has_resumed) =
             self.mempool.remove_unpaid(|lane, share| is_paid(cx, lane, share));
         unpaid.iter().for_each(|waiting| waiting.answer(cx, &Err(Unordered::Expired)));
-        // A lane that was set aside can be paid for again, so let the sequencer make an entry.
         if has_resumed {
             self.flush_soon(cx);
         }
@@ -327,9 +298,8 @@ impl Order {
     }
 }
 
-/// Returns the error for an operation that cannot run and has no stored outcome. `state` is the
-/// state of its lane, or `None` if its object does not exist. `time_us` is the time that a new log
-/// entry would have.
+/// Returns the error for an operation that cannot run and has no stored outcome. `state` is `None`
+/// if its object does not exist.
 fn refusal_reason(
     cx: &Cx<'_>,
     operation: &Operation,
@@ -357,18 +327,15 @@ fn refusal_reason(
     }
 }
 
-/// Returns whose room in the mempool an operation uses. The mempool is divided equally among the
-/// members that send operations. Each member's part is divided among the paying parties (*shares*),
-/// weighted by their storage units.
-fn claim(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Claim {
+/// Returns whose room in the [mempool](super::mempool) an operation uses.
+fn booking(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Booking {
     let share = cx.ledger.share(&operation.lane_id());
-    // Confirmations have no paying account (`holder`). They get the highest weight, because a
-    // member signs few of them and each serves many clients.
+    // Confirmations get the highest weight, because a member signs few of them and each serves many
+    // clients.
     let weight = share.holder().map_or(u32::MAX, |holder| cx.ledger.units(holder));
-    Claim { from: owner(cx, from, operation), members: cx.id.committee.size(), share, weight }
+    Booking { from: owner(cx, from, operation), members: cx.id.committee.size(), share, weight }
 }
 
-/// Returns whose portion of the mempool holds an operation that `from` has sent.
 fn owner(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Owner {
     match confirmer(cx, operation) {
         Some(signer) if signer != from => Owner::Relay(from),
@@ -388,8 +355,7 @@ fn confirmer(cx: &Cx<'_>, operation: &Operation) -> Option<ReplicaIndex> {
     cx.id.committee.indices().find(|seat| cx.id.committee.seats(*seat, &operation.caller))
 }
 
-/// Packs operations into messages, within the limits on a message's count and size. An operation is
-/// estimated at 256 bytes plus its arguments.
+/// Packs operations into messages. An operation is estimated at 256 bytes plus its arguments.
 fn messages(operations: Vec<SignedOperation>) -> Vec<Message> {
     let (mut messages, mut part, mut length) = (Vec::new(), Vec::new(), 0usize);
     for signed in operations {
@@ -406,5 +372,4 @@ fn messages(operations: Vec<SignedOperation>) -> Vec<Message> {
     messages
 }
 
-/// The placeholder signature of a record that is not signed yet.
 pub(super) const UNSIGNED: Signature = Signature([0; 64]);

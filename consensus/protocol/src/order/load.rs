@@ -1,14 +1,8 @@
-//! Tracks who has used the shard's budget, and who is waiting for it (protocol.md 9.8).
+//! Tracks which [`Share`]s have used the shard's [budget](crate::budget), and which [`Line`]s of
+//! operations and [tasks](crate::order) are waiting for it (protocol.md 9.8).
 //!
-//! The sequencer uses these figures to divide the budget fairly (`shares.rs`). Every other replica
-//! keeps them too, so that it can take over, and complain if work waits too long (`complaints.rs`).
-//!
-//! - A *share* is a party that pays for work, such as a key or an object.
-//! - *Tasks* are the items of the log other than operations: deliveries of messages, calls from an
-//!   object's queue, and the steps of upgrades.
-//! - A *line* is the queue of one share's work of one kind (`Work`).
-//!
-//! The budget refills at a fixed rate, so amounts of it are measured in nanoseconds of refill time.
+//! Every replica keeps these figures, so that it can take over as the sequencer, and complain if
+//! work waits too long.
 
 use super::Order;
 use super::shares::{Charge, Line, Work};
@@ -29,8 +23,7 @@ pub(super) const TASKS_MAX: usize = 256;
 const QUEUED_US_MAX: u64 = 10_000_000;
 
 impl Order {
-    /// Charges the shares for an entry that has run, and updates how long the remaining work has
-    /// waited. `used` has the cost of each item of the entry.
+    /// Charges the shares for an entry that has run. `used` has the cost of each item.
     pub(super) fn charge(&mut self, cx: &Cx<'_>, entry: &Entry, used: &[Used]) {
         let budgets = cx.ledger.budgets();
         let (mut charges, mut ran_ns) = (Vec::new(), 0u64);
@@ -39,8 +32,8 @@ impl Order {
             if has_run {
                 ran_ns = ran_ns.saturating_add(time_ns);
             }
-            // A confirmation is a replica's empty operation for a linearizable read. It runs no
-            // program, so for its share it counts as run once it is in an entry.
+            // A [confirmation](super::gateway) runs no program, so for its share it counts as run
+            // once it is in an entry.
             let has_run = has_run || share == Share::Confirmations;
             // A Byzantine sequencer could put any share into debt with items that do not run, so
             // these count only if we have listed them ourselves.
@@ -63,7 +56,6 @@ impl Order {
         tasks.chain(self.mempool.waiting(entry_time(cx)).map(|(since, ..)| since)).min()
     }
 
-    /// Looks for newly due tasks after each cut, and whenever this replica starts or stops voting.
     pub(super) fn track_tasks(&mut self, cx: &Cx<'_>) {
         let seen = Some((cx.ledger.epoch(), cx.is_voting()));
         if std::mem::replace(&mut self.tasks_checked_for, seen) != seen {
@@ -71,8 +63,8 @@ impl Order {
         }
     }
 
-    /// Reads the due tasks from the ledger, and starts timing the waits of new lines and of those
-    /// that have run a task among `charges`.
+    /// Reads the due tasks from the ledger, and restarts the waits of the lines that `charges` have
+    /// served.
     fn refresh_tasks(&mut self, cx: &Cx<'_>, charges: &[Charge]) {
         let before = std::mem::take(&mut self.tasks);
         if !cx.is_voting() {
@@ -92,8 +84,6 @@ impl Order {
 }
 
 /// Returns the earliest time that an entry would have if this replica made it now, in microseconds.
-/// It is the latest of the wall clock, our logical clock, and the time of the last entry that has
-/// run.
 pub(super) fn entry_time(cx: &Cx<'_>) -> u64 {
     cx.now.max(cx.clocks.last().dense.time_us).max(cx.ledger.budget().time_us)
 }
@@ -110,18 +100,13 @@ pub(super) fn needs_cut(cx: &Cx<'_>) -> bool {
     cx.ledger.uncut_bytes() >= UNCUT_BYTES_MAX
 }
 
-/// Returns the line of an item: the share that currently pays for the item, and its kind of work.
 pub(super) fn line_of(cx: &Cx<'_>, item: &Item) -> Line {
     (
-        // With prices, an object's queued calls and its upgrade have separate shares. Without
-        // prices, both use the share of the object's members.
         Share::of(item, cx.id.network.limits.prices.is_some(), |lane| cx.ledger.share(lane)),
         work_of(item),
     )
 }
 
-/// Returns the kind of work that an item is. An upgrade step is encoded as a due call with a
-/// reserved number.
 fn work_of(item: &Item) -> Work {
     match item {
         Item::Operation(_) => Work::Operations,
@@ -130,9 +115,7 @@ fn work_of(item: &Item) -> Work {
     }
 }
 
-/// Returns whether a lane's operations may stay in the mempool, where they are queued under
-/// `share`. The lane must still belong to that share, and its payer must be able to pay for an
-/// operation. Confirmations are free.
+/// Returns whether a lane still belongs to `share`, and its payer can pay for an operation.
 pub(super) fn is_paid(cx: &Cx<'_>, lane: &LaneId, share: Share) -> bool {
     share == Share::Confirmations
         || (cx.ledger.share(lane) == share && cx.ledger.unpaid(lane, agreed_us(cx)).is_none())

@@ -6,16 +6,14 @@
 //!
 //! 1. It is *fixed* once no other entry can become final at its position. In a triad the
 //!    sequencer's signature is enough for that. A larger committee needs a quorum of prepare votes.
-//! 2. It is *final* once it has a quorum of commit votes, or once a decided cut includes it.
+//! 2. It is final once it has a quorum of commit votes, or once a decided cut includes it.
 //!
-//! This module sees only positions, digests and votes. Its caller, `member.rs`, checks the stamps
-//! and items of entries, and signs, stores and sends the votes. Signatures are already verified.
+//! This module sees only positions, digests and votes. Its caller verifies signatures, stamps and
+//! items, and signs, stores and sends the votes.
 //!
 //! The log accepts only entries and votes of the current term, whose sequencer is named by the
 //! newest executed cut. When a cut replaces the sequencer, the entries that it does not include are
 //! dropped.
-//!
-//! `planted(Bug::…)` is false except in tests, which use it to switch on a deliberate bug.
 
 use crate::planted::{Bug, planted};
 use smt_types::cut::Phase;
@@ -23,7 +21,7 @@ use smt_types::log::{EntryHeader, LogCertificate, LogVote};
 use smt_types::{Bounded, Committee, Digest, Epoch, LogHead, LogPoint, ReplicaIndex, Signature};
 use std::collections::BTreeMap;
 
-/// The maximum number of *open* entries: those that the sequencer has signed and that are not final
+/// The maximum number of open entries: those that the sequencer has signed and that are not final
 /// yet.
 pub const OPEN_MAX: u64 = 8;
 
@@ -32,7 +30,7 @@ pub const UNCUT_MAX: u64 = 4_096;
 
 /// The fields of an entry's header that place it in the chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Link {
+pub struct Placement {
     /// The epoch whose cut appointed the sequencer.
     pub term: Epoch,
     /// The replica that has signed the entry.
@@ -43,12 +41,12 @@ pub struct Link {
     pub before: Digest,
 }
 
-impl Link {
-    /// Extracts the link from an entry's header.
+impl Placement {
+    /// Extracts these fields from an entry's header.
     #[must_use]
-    pub fn of(header: &EntryHeader) -> Link {
+    pub fn of(header: &EntryHeader) -> Placement {
         let EntryHeader { term, sequencer, position, before, .. } = *header;
-        Link { term, sequencer, point: LogPoint { position, entry: header.digest() }, before }
+        Placement { term, sequencer, point: LogPoint { position, entry: header.digest() }, before }
     }
 
     /// Returns the position and digest of the previous entry.
@@ -97,16 +95,13 @@ pub enum Counted {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Log {
     me: ReplicaIndex,
-    /// The number of replicas in the committee.
     size: usize,
     pub(super) quorum: usize,
-    /// The number of Byzantine replicas that the committee tolerates.
     liars: usize,
-    /// The log's end, term and sequencer as of the newest executed cut.
     cut: LogHead,
     /// One entry per position. With four or more replicas, an entry is replaced if another one
     /// turns out to be fixed.
-    entries: BTreeMap<u64, Link>,
+    entries: BTreeMap<u64, Placement>,
     /// The votes for entries that are not final. Each member has one per position and phase, so a
     /// Byzantine member cannot make this grow without bound.
     votes: BTreeMap<(u64, Phase, ReplicaIndex), (Digest, Signature)>,
@@ -118,10 +113,7 @@ pub struct Log {
     ready: LogPoint,
     /// The newest entry that this replica has signed a commit vote for, or the end of the cut.
     committed: LogPoint,
-    /// Whether this replica suspects the sequencer. This is set when the replica reports its
-    /// suspicion, and cleared when it executes the next cut.
     suspects: bool,
-    /// Whether two different entries have been seen to be fixed at one position.
     forked: bool,
 }
 
@@ -226,38 +218,34 @@ impl Log {
         self.missing(point).is_none() && self.fixed_at(point.position) == Some(point.entry)
     }
 
-    /// Follows the hash chain back from `point` to `position`, and returns the point that it
-    /// reaches. Stops early at the first entry that the log does not hold.
+    /// Follows the hash chain back from `point` to `position`, or to the first entry that the log
+    /// lacks.
     fn walk_back(&self, mut point: LogPoint, position: u64) -> LogPoint {
         while point.position > position {
-            let Some(link) = self.entries.get(&point.position).filter(|link| link.point == point)
+            let Some(placement) =
+                self.entries.get(&point.position).filter(|placement| placement.point == point)
             else {
                 break;
             };
-            point = link.previous();
+            point = placement.previous();
         }
         point
     }
 
-    /// Returns whether the committee is a triad. A triad tolerates crashes only, so it has no
-    /// prepare phase.
+    /// A triad tolerates crashes only, so it has no prepare phase.
     fn is_triad(&self) -> bool {
         self.liars == 0
     }
 
-    /// Returns the digest of the entry that the log holds at `position`. The last entry of the
-    /// newest cut counts as held.
+    /// The last entry of the newest cut counts as held.
     fn held_at(&self, position: u64) -> Option<Digest> {
         if position == self.cut.end.position {
             return Some(self.cut.end.entry);
         }
-        self.entries.get(&position).map(|link| link.point.entry)
+        self.entries.get(&position).map(|placement| placement.point.entry)
     }
 
-    /// Returns the entry known to be fixed at `position`. No other entry can become final there in
-    /// this term.
     fn fixed_at(&self, position: u64) -> Option<Digest> {
-        // In a committee of three the sequencer's signature is enough.
         if self.is_triad() || position <= self.ready.position {
             return self.held_at(position);
         }
@@ -266,7 +254,6 @@ impl Log {
         fixed.find(|point| point.position == position).map(|point| point.entry)
     }
 
-    /// Returns whether a different entry is known to be fixed at the position of `point`.
     fn contradicts(&self, point: LogPoint) -> bool {
         self.fixed_at(point.position).is_some_and(|fixed| fixed != point.entry)
     }
@@ -288,15 +275,16 @@ impl Log {
 
     /// Adds an entry to the log, unless it is out of range or conflicts with an entry that the log
     /// keeps. The sequencer adds its own entries this way too.
-    pub fn take(&mut self, link: Link) -> Taken {
-        let LogPoint { position, entry } = link.point;
-        let is_current = (link.term, link.sequencer) == (self.cut.term, self.cut.sequencer);
-        if !is_current || !self.accepts_position(position, link.sequencer) {
+    pub fn take(&mut self, placement: Placement) -> Taken {
+        let LogPoint { position, entry } = placement.point;
+        let is_current =
+            (placement.term, placement.sequencer) == (self.cut.term, self.cut.sequencer);
+        if !is_current || !self.accepts_position(position, placement.sequencer) {
             return Taken::Ignored;
         }
         let other = self.held_at(position).filter(|held| *held != entry);
         if other.is_none() || self.fixed_at(position) == Some(entry) {
-            self.entries.insert(position, link);
+            self.entries.insert(position, placement);
             self.mark_final(self.last);
         }
         self.forked |= other.is_some() && self.is_triad();
@@ -322,7 +310,7 @@ impl Log {
     /// none.
     #[must_use]
     pub fn end(&self) -> LogPoint {
-        self.entries.values().next_back().map_or(self.cut.end, |link| link.point)
+        self.entries.values().next_back().map_or(self.cut.end, |placement| placement.point)
     }
 
     /// Counts a peer's vote or our own. If the entry then has a quorum, marks it as fixed or final,
@@ -346,9 +334,9 @@ impl Log {
         if first != point.entry {
             return Counted::Twice(first);
         }
-        let slot = (point.position, phase, ReplicaIndex(0))
+        let keys = (point.position, phase, ReplicaIndex(0))
             ..=(point.position, phase, ReplicaIndex(u8::MAX));
-        let votes = self.votes.range(slot);
+        let votes = self.votes.range(keys);
         let votes = votes.filter(|(_, (entry, _))| {
             *entry == point.entry || planted(Bug::CountLogVotesAcrossTerms)
         });
@@ -381,8 +369,6 @@ impl Log {
         }
     }
 
-    /// Marks `point` and all earlier entries as final, and drops their votes. Advances `ready` if
-    /// the log holds all final entries.
     fn mark_final(&mut self, point: LogPoint) {
         if point.position > self.last.position {
             self.last = point;
@@ -414,34 +400,40 @@ impl Log {
         if !self.may_sign() {
             return None;
         }
-        let commit =
-            self.entries.range(self.committed.position.saturating_add(1)..).map(|(_, link)| link);
-        let prepare =
-            self.entries.range(self.last.position.saturating_add(1)..).map(|(_, link)| link);
-        let commit =
-            commit.filter(|link| self.may_commit(link)).map(|link| (Phase::Commit, link.point));
+        let commit = self
+            .entries
+            .range(self.committed.position.saturating_add(1)..)
+            .map(|(_, placement)| placement);
+        let prepare = self
+            .entries
+            .range(self.last.position.saturating_add(1)..)
+            .map(|(_, placement)| placement);
+        let commit = commit
+            .filter(|placement| self.may_commit(placement))
+            .map(|placement| (Phase::Commit, placement.point));
         commit
             .chain(
                 prepare
-                    .filter(|link| self.may_prepare(link))
-                    .map(|link| (Phase::Prepare, link.point)),
+                    .filter(|placement| self.may_prepare(placement))
+                    .map(|placement| (Phase::Prepare, placement.point)),
             )
             .next()
     }
 
-    /// Returns whether this replica may sign entries and votes. It must not sign after a fork, or
-    /// while it suspects the sequencer (the rule "suspicion" in protocol.md).
+    /// A replica must not sign after a fork, or while it suspects the sequencer (the rule
+    /// "suspicion" in protocol.md).
     fn may_sign(&self) -> bool {
         (!self.suspects || planted(Bug::VoteWhileDoubting)) && !self.forked
     }
 
-    /// Returns whether this replica may sign a commit vote for an entry. It commits only to fixed
-    /// entries, and only in order (the rule "commit" in protocol.md).
-    fn may_commit(&self, link: &Link) -> bool {
-        let is_next = link.previous().position == self.committed.position
-            && self.missing(link.point).is_none();
-        let covers_entry =
-            |proof: &LogCertificate| self.walk_back(proof.point, link.point.position) == link.point;
+    /// A replica commits only to fixed entries, and only in order (the rule "commit" in
+    /// protocol.md).
+    fn may_commit(&self, placement: &Placement) -> bool {
+        let is_next = placement.previous().position == self.committed.position
+            && self.missing(placement.point).is_none();
+        let covers_entry = |proof: &LogCertificate| {
+            self.walk_back(proof.point, placement.point.position) == placement.point
+        };
         let is_fixed = || self.is_triad() || self.fixed.as_ref().is_some_and(covers_entry);
         (is_next || planted(Bug::VoteWithoutTheEntryBefore)) && is_fixed()
     }
@@ -452,16 +444,16 @@ impl Log {
     /// It prepares at most one entry per position. The previous entry must either have our prepare
     /// vote or be fixed. So if the sequencer signs two conflicting chains, this replica switches to
     /// the other chain only after a quorum has voted for that chain.
-    fn may_prepare(&self, link: &Link) -> bool {
+    fn may_prepare(&self, placement: &Placement) -> bool {
         let prepared = |position| {
             self.votes.get(&(position, Phase::Prepare, self.me)).map(|(entry, _)| *entry)
         };
-        let LogPoint { position, entry } = link.previous();
+        let LogPoint { position, entry } = placement.previous();
         let extends_our_chain =
             prepared(position) == Some(entry) || self.fixed_at(position) == Some(entry);
-        let is_next = (extends_our_chain && self.missing(link.point).is_none())
+        let is_next = (extends_our_chain && self.missing(placement.point).is_none())
             || planted(Bug::VoteWithoutTheEntryBefore);
-        let has_prepared = || prepared(link.point.position).is_some();
+        let has_prepared = || prepared(placement.point.position).is_some();
         !self.is_triad() && !has_prepared() && is_next
     }
 
@@ -470,7 +462,7 @@ impl Log {
     /// cut suspect the sequencer too.
     pub fn report(&mut self, suspects: bool) -> LogReport {
         self.suspects = suspects || (self.suspects && !planted(Bug::ForgetDoubtInNextView));
-        let held = self.entries.values().next_back().map(|link| link.point);
+        let held = self.entries.values().next_back().map(|placement| placement.point);
         let log = match held {
             _ if planted(Bug::ReportOnlyFinal) => self.last,
             Some(held) if planted(Bug::ReportAllHeld) => held,

@@ -1,22 +1,17 @@
 //! A committee member's work on the log: the sequencer makes entries, and all members vote on them
 //! and run the final entries (protocol.md 9.2).
 //!
-//! An entry is *fixed* once no other entry can become final at its position. In a triad that
-//! requires the sequencer's signature, and in a larger committee a quorum of prepare votes. A
-//! quorum of commit votes then makes the entry *final*. `log.rs` decides which votes are safe, and
-//! this file signs, stores and sends them.
+//! The [`log`](super::log) decides which votes are safe, and this file signs, stores and sends
+//! them.
 //!
-//! Final entries go to the *executor*, which runs their programs and returns the results in a later
-//! step. In a node, the executor is the programs thread.
-//!
-//! `Order` is a replica's state of the log, and `Cx` is the context of the current step.
-//! `planted(Bug::…)` is false except in tests, which use it to switch on a deliberate bug.
+//! Final entries go to the [executor](crate::executor), which runs their programs and returns the
+//! results in a later step.
 
 use super::backlog::waits_for_cut;
 use super::complaints::Term;
 use super::gateway::UNSIGNED;
 use super::load::needs_cut;
-use super::log::{Counted, Link, OPEN_MAX, Taken, UNCUT_MAX};
+use super::log::{Counted, OPEN_MAX, Placement, Taken, UNCUT_MAX};
 use super::{Order, entry_row};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
@@ -42,7 +37,7 @@ const STAMP_AGE_MAX_US: u64 = 30_000_000;
 
 impl Order {
     /// Does everything that has become possible: casts votes, makes entries, and hands final
-    /// entries to the executor. Then it arms the timers for whatever still waits.
+    /// entries to the executor.
     pub(crate) fn advance(&mut self, cx: &mut Cx<'_>) {
         loop {
             while let Some(vote) = self.next_vote(cx) {
@@ -60,12 +55,9 @@ impl Order {
         self.arm_waiting_check_timer(cx);
     }
 
-    /// Makes and broadcasts the next entry, if this replica is the sequencer, has items, and need
-    /// not wait. The entry and our vote for it are written to disk atomically. Returns whether an
-    /// entry was made.
+    /// Makes and broadcasts the next entry if this replica is the sequencer and need not wait.
+    /// Returns whether it did.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
-        // Wait if a timer is about to handle new operations, if we must not sign, if our executor
-        // is too far behind, or if the entries since the last cut use too much memory.
         if self.is_flushing || !cx.is_working() || self.is_far_ahead(cx) || needs_cut(cx) {
             return false;
         }
@@ -75,7 +67,6 @@ impl Order {
         if wait_us > 0 {
             return false;
         }
-        // Choose operations and tasks fairly among their payers, as far as the budget allows.
         let items = self.select(cx);
         let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return false };
@@ -108,15 +99,13 @@ impl Order {
         cx.sync();
         let vote = self.next_vote(cx).map(Box::new);
         cx.broadcast(Message::Entry(Box::new(entry), vote));
-        // `resend` is the time of the next retransmission, or 0 for none, and the number of tries.
         if self.resend.0 == 0 {
             self.resend = (cx.now.saturating_add(cx.wait_us(Wait::Resend)), 0);
         }
         true
     }
 
-    /// Returns how much longer the sequencer must wait before it makes the next entry, in
-    /// microseconds. It slows down while earlier entries await votes, and as the entries since the
+    /// The sequencer slows down while earlier entries await votes, and as the entries since the
     /// last cut approach their limit.
     fn entry_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (params, end, last) =
@@ -136,8 +125,6 @@ impl Order {
         for_answers.max(for_room).saturating_sub(cx.now.abs_diff(self.pace.entry_at))
     }
 
-    /// Retransmits the sequencer's entries that have not become final in time, with exponential
-    /// backoff.
     pub(super) fn send_open_entries(&mut self, cx: &mut Cx<'_>) {
         let last = self.log.last_final().position;
         if !self.log.is_sequencer() || self.log.end().position <= last {
@@ -153,39 +140,37 @@ impl Order {
             tries.saturating_add(1),
         );
         for (_, entry) in self.entries.range(last.saturating_add(1)..) {
-            let point = Link::of(&entry.signed.header).point;
+            let point = Placement::of(&entry.signed.header).point;
             let vote = self.stored_votes(cx, point).into_iter().next();
             cx.broadcast(Message::Entry(Box::new(entry.as_ref().clone()), vote.map(Box::new)));
         }
     }
 
-    /// Adds an entry to the log and the store, and records evidence if it conflicts with another.
-    /// Returns whether the log now holds it.
+    /// Adds an entry to the log and the store, and returns whether the log now holds it.
     fn hold(&mut self, cx: &mut Cx<'_>, entry: &Entry) -> bool {
-        let link = Link::of(&entry.signed.header);
-        let taken = self.log.take(link);
+        let placement = Placement::of(&entry.signed.header);
+        let taken = self.log.take(placement);
         if let Taken::Twice(other) = taken
-            && let Some(first) =
-                self.entries.get(&link.point.position).filter(|e| e.signed.header.digest() == other)
+            && let Some(first) = self
+                .entries
+                .get(&placement.point.position)
+                .filter(|e| e.signed.header.digest() == other)
         {
             let pair = Box::new([first.signed.clone(), entry.signed.clone()]);
-            cx.record_misbehaviour(Evidence::Entries(pair), link.sequencer);
+            cx.record_misbehaviour(Evidence::Entries(pair), placement.sequencer);
         }
-        let is_held = taken != Taken::Ignored && self.log.holds(link.point);
+        let is_held = taken != Taken::Ignored && self.log.holds(placement.point);
         if is_held {
             // This write is not synced here. If this replica votes for a cut that names the entry,
             // it is synced with that vote.
             cx.write(entry_row(entry));
-            self.entries.insert(link.point.position, Arc::new(entry.clone()));
+            self.entries.insert(placement.point.position, Arc::new(entry.clone()));
         }
         is_held
     }
 
-    /// Handles an entry from the sequencer, or from a peer that we requested it from. Stores the
-    /// entry if it is new and acceptable, and then votes if possible.
-    ///
-    /// `first` is the sequencer's own vote for the entry. `wanted` describes the entries that the
-    /// cut in progress needs, which are accepted even if the memory limit is reached.
+    /// `first` is the sequencer's own vote. The `wanted` entries, which the cut in progress needs,
+    /// are accepted even beyond the memory limit.
     pub(crate) fn on_entry(
         &mut self,
         cx: &mut Cx<'_>,
@@ -195,7 +180,7 @@ impl Order {
         wanted: Wanted,
     ) {
         let header = &entry.signed.header;
-        let point = Link::of(header).point;
+        let point = Placement::of(header).point;
         let is_known = self.log.holds(point) || point.position <= self.log.cut().end.position;
         if is_known {
             cx.ignore(Ignored::Known);
@@ -227,7 +212,6 @@ impl Order {
                 cx.ignore(Ignored::ClockAhead);
                 return;
             }
-            // Advance our clocks to the stamp, if it is also within the stricter limit for that.
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
             let has_room = is_named_by_cut || !self.is_full(cx);
             if !has_room || !self.hold(cx, &entry) {
@@ -241,10 +225,8 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Signs, stores and counts the next vote that this replica may cast. Returns it for the caller
-    /// to send.
+    /// Signs, stores and counts the next vote, which the caller must send.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
-        // Do not vote while we must not sign, or while too many final entries wait to run here.
         let (phase, point) =
             self.log.next_vote().filter(|_| cx.is_working() && !self.is_far_behind(cx))?;
         if !self.may_vote_on(cx, phase, point.position) {
@@ -270,19 +252,15 @@ impl Order {
         Some(vote)
     }
 
-    /// Returns whether the stamp and the items of the entry at `position` allow a vote in `phase`
-    /// now. The log has already checked the entry's place in the chain.
     fn may_vote_on(&self, cx: &Cx<'_>, phase: Phase, position: u64) -> bool {
         if !self.has_increasing_stamp(position) {
             return false;
         }
         let Some(entry) = self.entries.get(&position) else { return true };
-        // Wait if the entry delivers messages from a cut that we have not executed yet.
         if waits_for_cut(cx, entry) {
             return false;
         }
         match phase {
-            // `needs_cut` means that the entries since the last cut use too much memory.
             Phase::Prepare => !is_old(cx, entry) && !needs_cut(cx) && !self.overdraws(cx, position),
             Phase::Commit => true,
         }
@@ -291,8 +269,7 @@ impl Order {
     /// Returns whether the entries up to `position` exceed the shard's budget of bytes by more than
     /// the permitted overdraft (the rule "overdraft" in protocol.md).
     ///
-    /// An entry's items are stored even if the budget keeps them from running. So the only way to
-    /// stop a Byzantine sequencer from filling the disks is to withhold our votes.
+    /// [`overdraft_bytes`](crate::budget::overdraft_bytes) explains why a vote is withheld then.
     fn overdraws(&self, cx: &Cx<'_>, position: u64) -> bool {
         let entries = self
             .entries
@@ -310,15 +287,15 @@ impl Order {
         }
     }
 
-    /// Returns whether the entry at `position` has a later stamp than the previous entry, which is
-    /// a condition for voting on it. Also returns `true` if either entry is not in memory.
+    /// Returns whether the entry at `position` has a later stamp than the previous one, or either
+    /// is not in memory.
     fn has_increasing_stamp(&self, position: u64) -> bool {
         let before = position.checked_sub(1).and_then(|before| self.stamp_at(before));
         before.zip(self.stamp_at(position)).is_none_or(|(before, after)| after.is_above(before))
     }
 
-    /// Sends our vote to the replicas that need it. In a triad only the sequencer does, because
-    /// each voter gets the sequencer's vote with the entry, and two votes are a quorum.
+    /// In a triad only the sequencer needs our vote, because each voter gets the sequencer's vote
+    /// with the entry, and two votes are a quorum.
     fn send_vote(&self, cx: &mut Cx<'_>, vote: LogVote) {
         let sequencer = self.log.cut().sequencer;
         if !cx.id.is_pair_enough() {
@@ -328,13 +305,11 @@ impl Order {
         }
     }
 
-    /// Returns our stored votes for an entry, the commit vote first.
     fn stored_votes(&self, cx: &Cx<'_>, point: LogPoint) -> Vec<LogVote> {
         let votes = stored::log_votes(cx.reader, self.log.cut().term, point.position);
         votes.into_iter().rev().filter(|vote| vote.point == point).collect()
     }
 
-    /// Handles a log vote from a peer.
     pub(crate) fn on_vote(&mut self, cx: &mut Cx<'_>, vote: LogVote) {
         if vote.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
@@ -345,9 +320,7 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Checks a log vote of ours that a peer has sent back. The vote must be in our store, unless a
-    /// cut has made it obsolete. If it is missing, the store has lost data, and this replica stops
-    /// voting permanently.
+    /// Stops voting for good if the store lacks a log vote of ours that no cut has made obsolete.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &LogVote) {
         let cut = self.log.cut();
         let is_obsolete = vote.term < cut.term || vote.point.position <= cut.end.position;
@@ -357,20 +330,17 @@ impl Order {
         }
     }
 
-    /// Checks an entry header of ours that a peer has sent back. The entry must be in our log,
-    /// unless a cut has made it obsolete. If it is missing, the store has lost data, and this
-    /// replica stops voting permanently.
+    /// Stops voting for good if the log lacks an entry of ours that no cut has made obsolete.
     pub(crate) fn check_own_entry(&self, cx: &mut Cx<'_>, signed: &SignedEntryHeader) {
-        let (cut, point) = (self.log.cut(), Link::of(&signed.header).point);
+        let (cut, point) = (self.log.cut(), Placement::of(&signed.header).point);
         let is_obsolete = signed.header.term < cut.term || point.position <= cut.end.position;
         if !is_obsolete && !self.log.holds(point) {
             cx.lost_record("an entry of the log");
         }
     }
 
-    /// Counts a log vote, which may be our own, and records evidence of a double vote.
     fn count(&mut self, cx: &mut Cx<'_>, vote: LogVote) {
-        // Remember each member's newest vote. It asks for that after a restart, to check its store.
+        // A member asks for its newest vote after a restart, to check its store.
         let newest = self.seen.entry(vote.replica).or_insert(vote);
         if (vote.term, vote.point.position) >= (newest.term, newest.point.position) {
             *newest = vote;
@@ -389,7 +359,6 @@ impl Order {
         }
     }
 
-    /// Keeps `certificate` for peers that request the log, if it is the newest commit quorum.
     fn note_certificate(&mut self, certificate: LogCertificate) {
         let known = self.newest.as_ref().map(|known| (known.term, known.point.position));
         if certificate.phase == Phase::Commit
@@ -399,10 +368,8 @@ impl Order {
         }
     }
 
-    /// Handles a quorum of log votes that a peer has sent in answer to our request.
     pub(crate) fn on_certificate(&mut self, cx: &mut Cx<'_>, certificate: LogCertificate) {
         let before = (self.log.last_final(), self.log.fixed().map(|fixed| fixed.point));
-        // Mark the entry as fixed or final, depending on the phase of the votes.
         self.log.prove(certificate.clone());
         if before == (self.log.last_final(), self.log.fixed().map(|fixed| fixed.point)) {
             cx.ignore(Ignored::Known);
@@ -411,11 +378,8 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Handles the results of entries that the executor has run: updates the objects, answers the
-    /// clients, and charges each payer's share of the budget.
-    ///
-    /// Only the results of the executor's current job are used. An older job can still finish after
-    /// the state that it started from has been replaced.
+    /// Applies the executor's results, but only those of its current job. An older job can still
+    /// finish after the state that it started from has been replaced.
     pub(crate) fn on_results(&mut self, cx: &mut Cx<'_>, results: Results) {
         let Results { id, entries, mut writes, objects } = results;
         if self.backlog.job.take_if(|job| *job == id).is_none() {
@@ -431,9 +395,8 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Answers the clients that wait for the operations in `entry`, and removes these operations
-    /// from the mempool. `ran` has the outcomes, in order. A client gets `SeqUsed` if a different
-    /// operation has used its seq.
+    /// Answers the clients that wait for the operations in `entry`. `ran` has the outcomes, in
+    /// order.
     fn answer_clients(&mut self, cx: &mut Cx<'_>, entry: &Entry, ran: Vec<Ran>) {
         let mut ran = ran.into_iter().peekable();
         for (ordinal, item) in entry.numbered() {
@@ -444,9 +407,8 @@ impl Order {
                 // This operation has no outcome. If it is an ordinary operation, it has not run and
                 // waits for another entry.
                 //
-                // If it names no object, it is an empty operation, which a committee member puts
-                // into the log to confirm that its state is up to date before a read. Such an
-                // operation only has to become final, so answer its clients.
+                // If it names no object, it is a [confirmation](super::gateway), which only has to
+                // become final, so answer its clients.
                 if operation.object != Address::default() {
                     self.mempool.update(cx.now, &key, cx.ledger.lane(&key));
                     self.mempool.unlist(&key, operation.seq);
@@ -484,9 +446,8 @@ impl Order {
         is_here && cx.ledger.ran() >= value.log.end.position
     }
 
-    /// Updates the log after a cut has been executed: records which entries the cut includes, and
-    /// drops them from memory. If the cut appoints a new sequencer, the later entries are dropped
-    /// too, and their operations return to the mempool.
+    /// Drops an executed cut's entries from memory. If the cut appoints a new sequencer, the later
+    /// entries are dropped too, and their operations return to the mempool.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         let (before, after) = (*self.log.cut(), value.log);
         // This cannot fail, because the cut could not have been executed without all its entries.
@@ -506,7 +467,6 @@ impl Order {
         self.term = Term::begin(cx);
         self.resend = (0, 0);
         self.newest = None;
-        // Make all operations available for new entries, and send the newest ones again.
         self.mempool.unlist_all();
         self.sweep(cx);
         let old = cx.id.peer(before.sequencer);
@@ -515,11 +475,9 @@ impl Order {
                 self.take_operation(cx, old, signed.clone());
             }
         }
-        // Arm the timer that advances the log, so that the new sequencer makes its first entry.
         self.flush_soon(cx);
     }
 
-    /// Returns the stamp of the entry held at a position beyond the newest cut.
     pub(crate) fn stamp_at(&self, position: u64) -> Option<Stamp> {
         let header = &self.entries.get(&position)?.signed.header;
         Some(Stamp::new(header.lamport, header.dense))

@@ -8,34 +8,34 @@
 //! earlier operations of its lane have run or are in the mempool, and *early* otherwise. It is
 //! *listed* once a log entry contains it.
 //!
-//! Each lane belongs to a *share*: the party that pays for it, such as a caller or an object. A
-//! share's lanes take turns in a round-robin queue, which is called its *line*.
+//! Each lane belongs to the [`Share`] that pays for it. A share's lanes take turns in a round-robin
+//! queue, its line.
 //!
-//! *A member's own operations* are an exception. They are empty operations that a committee member
-//! signs to confirm that its state is up to date before a read. They can run in any order.
+//! A member's own operations, the [confirmations](super::gateway), are an exception. These can run
+//! in any order.
 //!
 //! # Capacity
 //!
-//! Capacity is measured in *slots*, which are unrelated to the slots of payments. The operations
-//! received from each committee member may fill an equal *portion* of the mempool.
+//! Capacity is measured in *spaces*. The operations received from each committee member may fill an
+//! equal *portion* of the mempool.
 //!
-//! A share's *load* is the number of slots that it uses in a portion, divided by its *weight*,
-//! which is its storage quota. When a portion is full, the share with the highest load loses its
-//! newest operation. So a flood from one share cannot crowd out a share with a lower load.
-//! Early operations may never run, and then cost nothing. So they yield to any operation in turn.
+//! A share's *load* is the number of spaces that it uses in a portion, divided by its weight. When
+//! a portion is full, the share with the highest load loses its newest operation. So a flood from
+//! one share cannot crowd out a share with a lower load. Early operations may never run, and then
+//! cost nothing. So they yield to any operation in turn.
 //!
 //! An operation counts against its first sender. If it is displaced there, it moves to another of
 //! its senders that has room. Otherwise a Byzantine member could keep resetting its age, by sending
 //! it first and then displacing it.
 //!
-//! A *sweep* is a periodic pass over all operations, which drops or retransmits them.
+//! A sweep is a periodic pass over all operations, which drops or retransmits them.
 //!
 //! # Detecting a faulty sequencer
 //!
 //! Members complain if a sequencer lets operations wait too long. To avoid blaming an honest
 //! sequencer, they count only operations that can certainly run:
 //!
-//! - The operation is the next of its lane, and its object is *open*, which means that it accepts
+//! - The operation is the next of its lane, and its object is open, which means that it accepts
 //!   operations. The lane is then called *ready*.
 //! - The operation's expiry time is valid by every honest clock ([`Lane::is_waiting`]).
 //!
@@ -44,13 +44,13 @@
 //!
 //! # Times
 //!
-//! `now` is the wall clock. `time_us` is the *shard's time*, with which this replica would stamp a
-//! log entry now. Both are in microseconds. An operation is *timely* if it has not expired by
-//! `time_us`, and does not expire too far after it.
+//! `now` is the wall clock. `time_us` is the shard's time, with which this replica would stamp a
+//! log entry now. Both are in microseconds. An operation is [timely](Operation::is_timely) if it
+//! has not expired by `time_us`, and does not expire too far after it.
 
 mod portion;
 
-pub(crate) use portion::{Claim, Owner};
+pub(crate) use portion::{Booking, Owner};
 
 use crate::budget::Share;
 use crate::context::Cx;
@@ -63,17 +63,16 @@ use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{LaneId, Operation, OperationId, ReplicaIndex, Seq, SignedOperation};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The capacity of the mempool, in slots. An operation takes one slot for each [`SLOT_BYTES`] of
+/// The capacity of the mempool, in spaces. An operation takes one space for each [`SPACE_BYTES`] of
 /// its arguments, so this bounds both operations and bytes.
 const MEMPOOL_MAX: usize = 16_384;
-/// The number of argument bytes that fit into one slot.
-const SLOT_BYTES: usize = 8 << 10;
+const SPACE_BYTES: usize = 8 << 10;
 
 /// Early operations may fill 1 / `EARLY_PART` of a member's portion. They are limited because their
 /// predecessors may never arrive.
 const EARLY_PART: usize = 4;
 
-/// A share that uses fewer slots than this may add early operations, even if the portion has
+/// A share that uses fewer spaces than this may add early operations, even if the portion has
 /// reached the limit of `EARLY_PART`.
 const EARLY_MIN: usize = 16;
 
@@ -106,64 +105,50 @@ const SWEEP_LANE_US: u64 = 2_000;
 /// [`Wait::Resend`].
 const SWEEP_LANES_MAX: usize = 50;
 
-/// An operation in the mempool.
 #[derive(Clone, Debug)]
 pub(crate) struct Waiting {
     pub(crate) signed: SignedOperation,
     pub(crate) id: OperationId,
-    /// The owner of the portion that holds the operation.
     from: Owner,
     /// The operation's other senders, whose portions can take it over.
     heirs: BTreeSet<Owner>,
-    /// The weight of the operation's share when it arrived.
     weight: u32,
-    /// When the operation arrived.
     since: u64,
-    /// The operation's number in the order of arrival.
     number: u64,
-    /// When the operation is next retransmitted. `tries` counts the retransmissions so far.
+    /// When the operation is next retransmitted.
     due: u64,
     tries: u32,
-    /// Whether all operations that must run before this one are here.
     is_in_turn: bool,
-    /// Whether an entry of the current sequencer contains the operation.
     is_listed: bool,
-    /// The clients that wait for the operation's outcome.
     pub(crate) tokens: Vec<Token>,
 }
 
 impl Waiting {
-    /// Answers all clients that wait for this operation.
     pub(super) fn answer(&self, cx: &mut Cx<'_>, answer: &Result<Done, Unordered>) {
         self.tokens.iter().for_each(|token| cx.out(Effect::Done(*token, answer.clone())));
     }
 
-    /// Records that `sender` has sent this operation too. Returns whether that is news.
+    /// Records that `sender` has sent this operation too, and returns whether that is news.
     pub(crate) fn add_sender(&mut self, sender: Owner) -> bool {
         sender != self.from && self.heirs.insert(sender)
     }
 }
 
-/// Returns the number of slots that an operation occupies, which is at least 1.
-fn slots(signed: &SignedOperation) -> usize {
-    signed.operation.arguments.len().div_ceil(SLOT_BYTES).max(1)
+fn spaces(signed: &SignedOperation) -> usize {
+    signed.operation.arguments.len().div_ceil(SPACE_BYTES).max(1)
 }
 
-/// The operations of one lane.
 #[derive(Clone, Debug)]
 struct Lane {
-    /// The lane's state when it was last read from the ledger. It is `None` for a member's own
-    /// operations, which only take a place in the log and may do so in any order.
+    /// The lane's state as last read from the ledger, or `None` for a member's own operations.
     state: Option<LaneState>,
     share: Share,
     operations: BTreeMap<Seq, Waiting>,
     /// The seq at which the search for an unlisted operation resumes, or `None` to start at the
     /// first.
     resume: Option<Seq>,
-    /// The time at which the lane became ready, or `None` if it is not ready. Only
-    /// [`Mempool::set_ready`] changes this.
+    /// When the lane became ready. Only [`Mempool::set_ready`] changes this.
     ready_since: Option<u64>,
-    /// The lane's place in its share's line.
     place: Option<u64>,
     /// Whether the sequencer has removed the lane from its share's line because the lane's payer
     /// could not cover an operation.
@@ -175,10 +160,9 @@ impl Lane {
     /// listed operations, in an entry stamped `time_us`, points `resume` at it and returns `true`.
     fn find_unlisted(&mut self, time_us: u64) -> bool {
         let Some(state) = self.state else {
-            // This lane holds a committee member's own operations, which may run in any order. Pick
-            // the one that arrived first, rather than the lowest seq. Peers judge the sequencer by
-            // how long the oldest operation waits, and a Byzantine member could starve it by always
-            // sending another with a lower seq.
+            // Of a member's own operations, pick the one that arrived first, rather than the lowest
+            // seq. Peers judge the sequencer by how long the oldest operation waits, and a
+            // Byzantine member could starve it by always sending another with a lower seq.
             let unlisted = self.operations.iter().filter(|(_, waiting)| !waiting.is_listed);
             self.resume = unlisted.min_by_key(|(_, waiting)| waiting.number).map(|(seq, _)| *seq);
             return self.resume.is_some();
@@ -197,7 +181,6 @@ impl Lane {
         false
     }
 
-    /// Returns when the mempool gives up one of this lane's operations.
     fn kept_until(&self, waiting: &Waiting) -> u64 {
         let is_next = self.state.is_none_or(|state| state.next == waiting.signed.operation.seq);
         match self.ready_since.filter(|_| is_next) {
@@ -207,7 +190,6 @@ impl Lane {
     }
 
     /// Returns whether the sequencer is to blame if the lane's next operation does not run.
-    /// `time_us` is the shard's time at this replica.
     fn is_waiting(&self, time_us: u64) -> bool {
         let (Some(state), Some(first)) = (self.state, self.operations.values().next()) else {
             return true;
@@ -220,20 +202,15 @@ impl Lane {
     }
 }
 
-/// All operations that wait to be run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Mempool {
     lanes: BTreeMap<LaneId, Lane>,
-    /// Each share's line: the lanes that may have operations for the next entry, in the order of
-    /// their turns.
+    /// Each share's line: the lanes that may have operations for the next entry.
     lines: BTreeMap<Share, BTreeMap<u64, LaneId>>,
-    /// For each share, the lanes whose next operation could run, by their `ready_since`.
+    /// For each share, the ready lanes by their `ready_since`.
     ready: BTreeMap<Share, BTreeSet<(u64, LaneId)>>,
-    /// When the next sweep is due.
     sweep_at: u64,
-    /// The number of operations in the mempool.
     count: usize,
-    /// The number of operations that have ever been added.
     arrived: u64,
     portions: BTreeMap<Owner, Portion>,
 }
@@ -244,28 +221,25 @@ impl Mempool {
     }
 
     /// Returns whether there is room for an operation, if need be by displacing another. `state` is
-    /// the state of its lane, or `None` for a member's own operation.
+    /// that of its lane, or `None` for a member's own operation.
     pub(crate) fn has_room(
         &self,
-        claim: &Claim,
+        booking: &Booking,
         key: &LaneId,
         seq: Seq,
         state: Option<LaneState>,
     ) -> bool {
-        let Some(portion) = self.portions.get(&claim.from) else { return true };
-        let may_be_early = portion.early < claim.portion_max() / EARLY_PART
-            || portion.count(&claim.share) < EARLY_MIN;
-        let fits = portion.all < claim.portion_max() || portion.yields_to(claim);
+        let Some(portion) = self.portions.get(&booking.from) else { return true };
+        let may_be_early = portion.early < booking.portion_max() / EARLY_PART
+            || portion.count(&booking.share) < EARLY_MIN;
+        let fits = portion.all < booking.portion_max() || portion.yields_to(booking);
         if self.is_in_turn(key, seq, state) {
-            fits || portion.all.saturating_sub(portion.early) < claim.portion_max()
+            fits || portion.all.saturating_sub(portion.early) < booking.portion_max()
         } else {
             fits && may_be_early
         }
     }
 
-    /// Returns whether a new operation at `seq` would be in turn. Its object must be open, and it
-    /// must be the lane's next operation or follow an operation that is in turn. A member's own
-    /// operation, for which `state` is `None`, is always in turn.
     fn is_in_turn(&self, key: &LaneId, seq: Seq, state: Option<LaneState>) -> bool {
         let before = seq.0.checked_sub(1).map(Seq);
         let before = before.and_then(|before| self.lanes.get(key)?.operations.get(&before));
@@ -274,24 +248,23 @@ impl Mempool {
         })
     }
 
-    /// Returns the operation that waits at a seq.
     pub(crate) fn get_mut(&mut self, key: &LaneId, seq: Seq) -> Option<&mut Waiting> {
         self.lanes.get_mut(key)?.operations.get_mut(&seq)
     }
 
-    /// Adds an operation at a free seq, to be retransmitted at `due`. `state` is the state of its
-    /// lane, or `None` for a member's own operation. Returns the operations that it has displaced.
+    /// Adds an operation at a free seq, to be retransmitted at `due`. Returns the operations that
+    /// it has displaced.
     pub(crate) fn insert(
         &mut self,
         now: u64,
         due: u64,
-        claim: &Claim,
+        booking: &Booking,
         signed: SignedOperation,
         state: Option<LaneState>,
     ) -> Vec<Waiting> {
-        let Claim { from, share, weight, .. } = *claim;
+        let Booking { from, share, weight, .. } = *booking;
         let is_in_turn = self.is_in_turn(&signed.operation.lane_id(), signed.operation.seq, state);
-        let displaced = self.make_room(claim, is_in_turn);
+        let displaced = self.make_room(booking, is_in_turn);
         // If the lane's payer has changed, keep using the old share. The next sweep removes the
         // lane.
         let share = self.lanes.get(&signed.operation.lane_id()).map_or(share, |lane| lane.share);
@@ -327,7 +300,7 @@ impl Mempool {
             is_listed: false,
             tokens: Vec::new(),
         };
-        // The operation counts as early at first. `mark_in_turn` below corrects that.
+        // The operation counts as early until `mark_in_turn` below.
         self.portions.entry(from).or_default().add(share, &waiting);
         lane.operations.insert(seq, waiting);
         if becomes_ready {
@@ -340,28 +313,28 @@ impl Mempool {
         displaced
     }
 
-    /// Displaces operations until the claim's portion has a free slot, and returns them. An
+    /// Displaces operations until the booking's portion has a free space, and returns them. An
     /// operation that `is_in_turn` displaces early ones first. Any other is displaced only if
-    /// another share has a higher load than the claim's.
-    fn make_room(&mut self, claim: &Claim, is_in_turn: bool) -> Vec<Waiting> {
+    /// another share has a higher load than the booking's.
+    fn make_room(&mut self, booking: &Booking, is_in_turn: bool) -> Vec<Waiting> {
         let may_displace =
-            self.portions.get(&claim.from).is_some_and(|portion| portion.yields_to(claim));
+            self.portions.get(&booking.from).is_some_and(|portion| portion.yields_to(booking));
         let mut displaced = Vec::new();
-        while let Some(portion) = self.portions.get(&claim.from)
-            && portion.all >= claim.portion_max()
+        while let Some(portion) = self.portions.get(&booking.from)
+            && portion.all >= booking.portion_max()
             && let early = portion.newest_early().filter(|_| is_in_turn)
             && let Some((key, seq)) =
                 early.or(portion.newest_of_heaviest().filter(|_| may_displace))
         {
-            if self.move_to_heir(&key, seq, claim.portion_max()).is_none() {
+            if self.move_to_heir(&key, seq, booking.portion_max()).is_none() {
                 displaced.extend(self.give_up(&key, seq));
             }
         }
         displaced
     }
 
-    /// Moves an operation to the portion of another of its senders, and returns that sender.
-    /// Returns `None` if none of them has a free slot.
+    /// Moves an operation to the portion of another of its senders that has room, and returns that
+    /// sender.
     fn move_to_heir(&mut self, key: &LaneId, seq: Seq, portion_max: usize) -> Option<Owner> {
         let lane = self.lanes.get_mut(key)?;
         let waiting = lane.operations.get_mut(&seq)?;
@@ -374,8 +347,6 @@ impl Mempool {
         Some(heir)
     }
 
-    /// Records since when a lane has been ready, or with `None` that it is not ready. Keeps the
-    /// index `self.ready` in sync.
     fn set_ready(&mut self, key: &LaneId, since: Option<u64>) {
         let Some(lane) = self.lanes.get_mut(key).filter(|lane| lane.ready_since != since) else {
             return;
@@ -390,8 +361,7 @@ impl Mempool {
         }
     }
 
-    /// Updates a caller's lane with its current `state` in the ledger. `None` means that the object
-    /// is gone.
+    /// Updates a lane with its `state` in the ledger. `None` means that the object is gone.
     pub(crate) fn update(&mut self, now: u64, key: &LaneId, state: Option<LaneState>) {
         let Some(Lane { state: Some(known), operations, .. }) = self.lanes.get_mut(key) else {
             return;
@@ -415,8 +385,7 @@ impl Mempool {
     }
 
     /// Updates the lanes of objects that have closed or opened, and returns whether there were any
-    /// such lanes. `state` reads a lane's state from the ledger. It is called once per object, and
-    /// once more for each lane that is updated.
+    /// such lanes.
     pub(crate) fn refresh_objects(
         &mut self,
         now: u64,
@@ -437,7 +406,6 @@ impl Mempool {
         !changed.is_empty()
     }
 
-    /// Marks the operation at `seq` as in turn, together with those that follow it without a gap.
     fn mark_in_turn(&mut self, key: &LaneId, seq: Seq) {
         let Some(lane) = self.lanes.get_mut(key) else { return };
         let mut next = Some(seq);
@@ -453,7 +421,6 @@ impl Mempool {
         }
     }
 
-    /// Removes and returns an operation that has run or is being dropped, and frees its slots.
     pub(crate) fn remove(&mut self, key: &LaneId, seq: Seq) -> Option<Waiting> {
         let lane = self.lanes.get_mut(key)?;
         let waiting = lane.operations.remove(&seq)?;
@@ -474,8 +441,6 @@ impl Mempool {
         Some(waiting)
     }
 
-    /// Removes and returns a lane's operations up to `seq`, after an operation with that seq has
-    /// run. `state` is the lane's new state.
     pub(crate) fn remove_up_to(
         &mut self,
         now: u64,
@@ -513,15 +478,12 @@ impl Mempool {
         self.give_up(&key, rival.seq)
     }
 
-    /// Puts a lane into its share's line, and restarts the lane's search for an unlisted operation.
-    /// This is called after any change that could give the lane an operation for the next entry.
     fn line_up(&mut self, key: LaneId) {
         let Some(lane) = self.lanes.get_mut(&key) else { return };
         lane.resume = None;
         self.join_line(key);
     }
 
-    /// Appends a lane to its share's line, unless the lane is in the line already.
     fn join_line(&mut self, key: LaneId) {
         if let Some(lane) = self.lanes.get_mut(&key).filter(|lane| lane.place.is_none()) {
             let line = self.lines.entry(lane.share).or_default();
@@ -531,7 +493,6 @@ impl Mempool {
         }
     }
 
-    /// Removes a lane from its share's line, and drops the line if it becomes empty.
     fn leave_line(&mut self, key: &LaneId) {
         let Some(lane) = self.lanes.get_mut(key) else { return };
         let (Some(place), Some(line)) = (lane.place.take(), self.lines.get_mut(&lane.share)) else {
@@ -543,7 +504,6 @@ impl Mempool {
         }
     }
 
-    /// Marks an operation as unlisted again, because the entry that contained it has not run it.
     pub(crate) fn unlist(&mut self, key: &LaneId, seq: Seq) {
         if let Some(waiting) = self.get_mut(key, seq) {
             waiting.is_listed = false;
@@ -564,12 +524,10 @@ impl Mempool {
         keys.into_iter().for_each(|key| self.line_up(key));
     }
 
-    /// Returns the shares that may have operations for the next entry.
     pub(crate) fn shares(&self) -> impl Iterator<Item = Share> {
         self.lines.keys().copied()
     }
 
-    /// Returns how many lanes of a share may have operations for the next entry.
     pub(super) fn lanes_of(&self, share: &Share) -> usize {
         self.lines.get(share).map_or(0, BTreeMap::len)
     }
@@ -604,10 +562,8 @@ impl Mempool {
         false
     }
 
-    /// Removes the unlisted operations of the lanes whose payers cannot cover them. A lane that
-    /// `has_ready` has set aside returns to its line if its payer can pay again.
-    ///
-    /// Returns the removed operations, and whether any lane has returned to its line.
+    /// Removes the unlisted operations of the lanes whose payers cannot cover them. Also returns
+    /// whether a lane that `has_ready` had set aside has returned to its line.
     pub(crate) fn remove_unpaid(
         &mut self,
         is_paid: impl Fn(&LaneId, Share) -> bool,
@@ -643,7 +599,6 @@ impl Mempool {
         self.list_from(&key, time_us)
     }
 
-    /// Marks a lane's next operation as listed and returns it, if it can run at `time_us`.
     pub(super) fn list_from(&mut self, key: &LaneId, time_us: u64) -> Option<SignedOperation> {
         let lane = self.lanes.get_mut(key)?;
         let seq = lane.find_unlisted(time_us).then_some(lane.resume?)?;
@@ -661,10 +616,7 @@ impl Mempool {
         })
     }
 
-    /// Returns whether a sweep is due, and if so schedules the next sweep. The caller then runs
-    /// [`Mempool::remove_expired`], [`Mempool::remove_unpaid`] and [`Mempool::due_for_resend`].
-    ///
-    /// These functions read every operation, so sweeps are separated by a pause.
+    /// Returns whether a sweep is due, and if so schedules the next sweep.
     pub(crate) fn start_sweep(&mut self, now: u64) -> bool {
         let is_due = now >= self.sweep_at;
         if is_due {
@@ -718,8 +670,6 @@ impl Mempool {
         (own, others)
     }
 
-    /// Removes and returns the operations that have waited too long, or have expired by the
-    /// shard's time.
     pub(crate) fn remove_expired(&mut self, now: u64, time_us: u64) -> Vec<Waiting> {
         let mut old = Vec::new();
         for (key, lane) in &self.lanes {
@@ -733,7 +683,6 @@ impl Mempool {
         old.into_iter().filter_map(|(key, seq)| self.give_up(&key, seq)).collect()
     }
 
-    /// Removes and returns an operation that has not run. The later ones of its lane become early.
     fn give_up(&mut self, key: &LaneId, seq: Seq) -> Option<Waiting> {
         self.stall(key, seq);
         self.remove(key, seq)
@@ -742,7 +691,6 @@ impl Mempool {
     /// Marks the lane's operations from `seq` on as early. They cannot run now, so the sequencer is
     /// not to blame for their wait.
     fn stall(&mut self, key: &LaneId, seq: Seq) {
-        // `planted(..)` is false except in tests that switch on a deliberate bug.
         let lane = self
             .lanes
             .get_mut(key)

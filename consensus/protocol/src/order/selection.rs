@@ -1,15 +1,12 @@
 //! How the sequencer chooses the items of its next entry (protocol.md 9.8).
 //!
-//! Items are operations and *tasks* (deliveries of messages, scheduled calls and upgrade steps).
-//! Each item belongs to a *share*, the party that pays for it. A *line* is the queue of one share's
-//! items of one kind. An item is *listed* once it is in an entry.
+//! The shard's [budget](crate::budget) is a token bucket, so costs are measured as refill time. An
+//! item is listed once it is in an entry, and comes from a [`Line`] of operations or
+//! [tasks](crate::order).
 //!
-//! The shard's budget is a token bucket that refills at a fixed rate. So costs are measured as
-//! refill time: an item that uses 1 % of a second's budget costs 10 ms.
-//!
-//! Each share has a *rank*, which grows with the budget that it has used recently (`shares.rs`).
-//! The sequencer takes one item at a time from the share with the lowest rank, until the budget
-//! does not cover the next item.
+//! Each [`Share`] has a [rank](super::shares), which grows with the budget that it has used
+//! recently. The sequencer takes one item at a time from the share with the lowest rank, until the
+//! budget does not cover the next item.
 //!
 //! An item's cost is known only after it has run. So the sequencer plans with an estimate for each
 //! share, both for the new entry and for earlier entries that have not run yet.
@@ -24,15 +21,14 @@ use smt_types::log::{Item, MAX_ENTRY_ITEMS};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
-/// The approximate limit on the bytes of an entry's items.
 const ITEMS_BYTES: u64 = 1 << 20;
 
 /// The limit on the estimated cost of all items that are listed but have not run, in nanoseconds.
 /// It is limited because any later item has to wait for them.
 const LISTED_NS: u64 = 250_000_000;
 
-/// An *expensive* item is estimated at `QUANTUM_NS` or more. It is listed only if the items that
-/// must run before it cost less than this many nanoseconds plus one network round trip.
+/// An expensive item is estimated at `QUANTUM_NS` or more. It is listed only if the items that must
+/// run before it cost less than this many nanoseconds plus one network round trip.
 ///
 /// On a machine that runs items more slowly than the budget allows, expensive items would otherwise
 /// queue up. With this limit, a cheap item that arrives later waits for only one expensive item.
@@ -49,14 +45,11 @@ const PAUSE_US: u64 = 20_000;
 /// because a scheduled call can be cancelled, but its timer cannot.
 const SLEEP_US: u64 = 1_000_000;
 
-/// Returns how many microseconds remain of a pause of `PAUSE_US` that began at `at`.
 fn pause_left_us(now: u64, at: u64) -> u64 {
     PAUSE_US.saturating_sub(now.abs_diff(at))
 }
 
-/// A line of tasks, from which the sequencer takes items.
 struct Tasks {
-    /// The line's first task, from which the ledger finds the following tasks.
     first: Item,
     /// The remaining items, in reverse order. They are read from the ledger when the line gets its
     /// first turn.
@@ -71,15 +64,11 @@ struct Turn {
     /// ties, such as those between expensive shares without debt.
     demand: u64,
     share: Share,
-    /// The kind of the share's last item.
     last: Work,
 }
 
 impl Order {
     /// Chooses the items of the next entry, and marks its operations as listed.
-    ///
-    /// Returns no items for `PAUSE_US` after the budget was found too low. An entry that would
-    /// contain only tasks also has to wait for `PAUSE_US` after the last entry with tasks.
     pub(super) fn select(&mut self, cx: &Cx<'_>) -> Vec<Item> {
         // An entry's first item runs unless the budget is empty.
         if self.term.owes_oldest && cx.ledger.budget().at(entry_time(cx)).level_ns() > 0 {
@@ -118,7 +107,6 @@ impl Order {
         }
     }
 
-    /// Takes items from the shares in order of rank, until the entry is full or the budget is low.
     fn fill(&mut self, cx: &Cx<'_>) -> Vec<Item> {
         let (budgets, time_us) = (cx.ledger.budgets(), entry_time(cx));
         let (listed, lines) = self.listed(cx);
@@ -188,11 +176,9 @@ impl Order {
         items
     }
 
-    /// Builds the priority queue of the shares that have items waiting.
-    ///
-    /// `listed` is the expected cost of each share's items that are listed but have not run, which
-    /// is added to the share's rank. For the share's `demand`, each waiting lane counts as one
-    /// item, and each line of tasks as `OBJECT_TASKS` items.
+    /// `listed` is the expected cost of each share's listed items, which is added to its rank. For
+    /// the share's `demand`, each waiting lane counts as one item, and each line of tasks as
+    /// `OBJECT_TASKS` items.
     fn turns(
         &self,
         cx: &Cx<'_>,
@@ -219,8 +205,8 @@ impl Order {
         asked.into_iter().map(turn).map(Reverse).collect()
     }
 
-    /// Sums up the items that are listed but have not run. Returns their expected cost per share,
-    /// and the lines that they come from.
+    /// Returns the expected cost per share of the items that are listed but have not run, and their
+    /// lines.
     fn listed(&self, cx: &Cx<'_>) -> (BTreeMap<Share, u64>, BTreeSet<Line>) {
         let (mut costs, mut lines) = (BTreeMap::<Share, u64>::new(), BTreeSet::new());
         for item in self
@@ -236,25 +222,19 @@ impl Order {
         (costs, lines)
     }
 
-    /// Estimates the cost of a share's next item from the share's earlier items.
     fn estimate_ns(&self, cx: &Cx<'_>, share: &Share) -> u64 {
         self.shares.estimate_ns(share, DEFAULT_COST.time_ns(&cx.ledger.budgets()))
     }
 
-    /// Returns the expected cost of `item`: its share's estimate, but at least the cost of storing
-    /// the item.
     fn expected_ns(&self, cx: &Cx<'_>, share: &Share, item: &Item) -> u64 {
         self.estimate_ns(cx, share).max(Cost::of_listing(item).time_ns(&cx.ledger.budgets()))
     }
 
-    /// Arms the sequencer's timer, to retry after the budget was too low or to wake up when the
-    /// next task is due.
-    ///
-    /// Items that are ready now need no timer. They are waiting for votes, for earlier entries to
-    /// run, or for a cut, and each of these events wakes the sequencer.
+    /// Arms the timer for a refilled budget or the next task. Items that are ready now need no
+    /// timer. They are waiting for votes, for earlier entries to run, or for a cut, and each of
+    /// these events wakes the sequencer.
     pub(super) fn arm_next_entry_timer(&mut self, cx: &mut Cx<'_>) {
         let for_task = || {
-            // Find the earliest task, however far in the future it is due.
             let time_us = cx.ledger.tasks(u64::MAX, 1).iter().map(|task| task.time_us).min()?;
             let early = if time_us <= entry_time(cx) { 0 } else { time_us.saturating_sub(cx.now) };
             Some(early.max(pause_left_us(cx.now, self.pace.tasks_at)).min(SLEEP_US))
@@ -271,7 +251,6 @@ impl Order {
     }
 }
 
-/// Takes the next task of a line, and removes the line once it is empty.
 fn take_task(
     cx: &Cx<'_>,
     tasks: &mut BTreeMap<Line, Tasks>,

@@ -1,18 +1,17 @@
-//! Divides a shard's budget fairly among *shares*, the parties that pay for work (protocol.md 9.8).
+//! Divides a shard's budget fairly among [`Share`]s (protocol.md 9.8).
 //!
 //! This is a local policy and not part of the replicated state. Still, every committee member does
 //! the same bookkeeping: the sequencer to choose the items of its entries, and the others so that
 //! they can take over.
 //!
-//! The budget refills at a fixed rate, so costs are measured as refill time. An item that uses 1 %
-//! of a second's budget costs 10 ms.
+//! Costs are measured as the [budget](crate::budget)'s refill time.
 //!
 //! # Debts and ranks
 //!
 //! The method is deficit round robin (Shreedhar and Varghese, SIGCOMM 1995). After an entry has
 //! run, the actual cost of each item is added to the *debt* of its share. The entry's total cost is
-//! then *forgiven*: it is subtracted from the debts of all shares that contend for the budget, in
-//! proportion to their *weights*. A share's weight is normally its storage quota. So a share that
+//! then forgiven: it is subtracted from the debts of all shares that contend for the budget, in
+//! proportion to their weights. A share's weight is normally its storage quota. So a share that
 //! uses more than its fair part builds up debt.
 //!
 //! The share with the lowest *rank* is served next. The rank is mostly the share's debt.
@@ -70,16 +69,14 @@ const HALF_LEAD_UNITS: u32 = 64;
 /// counts as this many items in its share's demand.
 pub(super) const OBJECT_TASKS: usize = 64;
 
-/// A share whose debt exceeds this is deep in debt.
 const DEEP_NS: u64 = 2 * QUANTUM_NS;
 
-/// A share is overdue once other shares have exceeded their estimates by this much while it waited.
 const OVERDUE_NS: u64 = 500_000_000;
 
 /// The capacity of each of the two maps in `Shares::known`.
 const KNOWN_MAX: usize = 16_384;
 
-/// The kinds of items. Within a share they take turns.
+/// The kinds of items, which take turns within a share.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Work {
     #[default]
@@ -101,10 +98,9 @@ impl Work {
     }
 }
 
-/// A share's items of one kind.
+/// A *line*: a share's items of one kind.
 pub(super) type Line = (Share, Work);
 
-/// The actual cost of one item of an entry, and the share that pays it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Charge {
     pub(super) line: Line,
@@ -122,7 +118,6 @@ pub(super) struct Known {
     /// share runs. Without it, many objects could each make one cheap call, and then all go first
     /// with an expensive call.
     newcomer_penalty_ns: u64,
-    /// The kind of the share's last item.
     pub(super) last: Work,
 }
 
@@ -134,7 +129,6 @@ impl Known {
     }
 }
 
-/// The debts and cost estimates of all shares.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shares {
     /// The debt and the weight of each share that is in debt.
@@ -147,9 +141,9 @@ pub(super) struct Shares {
     /// The waiting shares whose debt is at most a quantum. Each value is the sum of the surprises
     /// during the share's wait, and the share's weight.
     overtaken: BTreeMap<Share, (u64, u64)>,
-    /// An overdue share, and the rank that it has until it is served.
+    /// The promoted share, and its rank until it is served.
     promoted: Option<(Share, u64)>,
-    /// The overdue shares that a surprise has lifted, and their ranks until they are served.
+    /// The lifted shares, and their ranks until they are served.
     lifted: BTreeMap<Share, u64>,
     /// The sum of the surprises since the last promotion. The next promotion happens when this
     /// reaches a quantum.
@@ -175,8 +169,6 @@ impl Shares {
         }
     }
 
-    /// Returns the overdue share that should be promoted next. That is the share with the highest
-    /// product of its weight and the surprises that it has waited through.
     fn most_overdue(&self) -> Option<Share> {
         let overdue = self.overtaken.iter().filter(|(_, (time_ns, _))| *time_ns >= OVERDUE_NS);
         overdue
@@ -209,9 +201,9 @@ impl Shares {
         promoted.into_iter().chain(self.lifted.get(share).copied()).fold(own, u64::min)
     }
 
-    /// Updates the debts, estimates and promotions after an entry has run. `contenders` are the
-    /// shares that the entry has charged, and those that still have work waiting. `units` returns
-    /// the storage quota of a key or object.
+    /// Updates the debts and estimates after an entry has run. `contenders` are the shares that it
+    /// has charged, and those that still have work waiting. `units` returns the storage quota of a
+    /// key or object.
     pub(super) fn settle(
         &mut self,
         charges: &[Charge],
@@ -247,8 +239,6 @@ impl Shares {
             self.lift(&share, weights.get(&share).copied().unwrap_or(1), rank, excess_ns);
         }
         self.lifted.retain(|share, _| self.overtaken.contains_key(share));
-        // Forgive three quarters of the entry's cost. If the entry has served a share that was deep
-        // in debt, forgive the rest to the shares that are deep in debt.
         let all = weights.values().copied().fold(0, u64::saturating_add);
         let forgiven_ns = self.forgive(scale(spent_ns, 3, 4), all, 0, contenders);
         let deep = weights
@@ -282,9 +272,8 @@ impl Shares {
         sum_ns
     }
 
-    /// Updates `overtaken` after an entry whose surprises add up to `surprise_ns`. That amount is
-    /// added for each share that is still waiting. A share that the entry has served is removed,
-    /// and loses its promotion if it had one.
+    /// Adds `surprise_ns` for each share that is still waiting, and removes those that the entry
+    /// has served.
     fn update_overtaken(
         &mut self,
         charges: &[Charge],
@@ -356,8 +345,7 @@ impl Shares {
         self.lifted = fitting.zip(its_rank / 2..).collect();
     }
 
-    /// Updates the estimates with an item's actual cost. Returns the surprise: by how much that
-    /// cost exceeds its share's estimate.
+    /// Updates the estimates with an item's actual cost, and returns the surprise.
     fn update_estimates(
         &mut self,
         &Charge { line: (share, last), time_ns, has_run }: &Charge,
@@ -390,29 +378,23 @@ impl Shares {
     }
 }
 
-/// Returns the load of `count` slots or items on a share: the count divided by the share's weight,
-/// in fixed point.
+/// Returns `count` divided by `weight`, in fixed point.
 pub(super) fn load(count: usize, weight: u32) -> u64 {
     scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
 }
 
-/// Returns the demand of a share with so many waiting `items`. `units` returns the storage quota of
-/// a key or object. The demand of deliveries and confirmations is 0, because they have no quota.
+/// Deliveries and confirmations have no quota, so their demand is 0.
 pub(super) fn demand_of(share: &Share, items: usize, units: impl Fn(&Address) -> u32) -> u64 {
     share.holder().map_or(0, |holder| load(items, units(holder)))
 }
 
-/// Returns the least demand that a share has while an item waits in this line.
 fn least_demand((share, work): Line, units: impl Fn(&Address) -> u32) -> u64 {
     demand_of(&share, if work == Work::Operations { 1 } else { OBJECT_TASKS }, units)
 }
 
-/// Returns the weight of each contending share.
+/// Returns the weight of each contending [`Share`].
 ///
-/// The share of a key or object is weighted by its storage quota, which `units` returns. Two shares
-/// have no quota. The deliveries of messages weigh as much as all these quotas together.
-/// Confirmations, the empty operations with which replicas confirm that a read is up to date, weigh
-/// a quarter of that.
+/// `units` returns the storage quota of a key or object.
 fn weights(shares: &BTreeSet<Share>, units: impl Fn(&Address) -> u32) -> BTreeMap<Share, u64> {
     let units = |share: &Share| share.holder().map_or(0, |holder| u64::from(units(holder)));
     let mut weights: BTreeMap<Share, u64> =

@@ -3,7 +3,7 @@
 //!
 //! The size of the files on disk is a poor guide. A store frees space long after a deletion, so
 //! deleting until the files are small enough would always delete too much. Instead, the bytes are
-//! counted as they are written, with one count for each *span* of consecutive epochs.
+//! counted as they are written, with one count for each span of consecutive epochs.
 
 use super::RETAINED_MIN;
 use crate::ports::{Column, Reader, Write};
@@ -15,7 +15,6 @@ use smt_types::{Canonical, Epoch};
 /// single epoch is larger.
 const SPANS_MAX: usize = 256;
 
-/// The key of the spans in [`Column::Kept`].
 const WRITTEN: &[u8] = b"written";
 
 /// The limits that an operator sets on what is kept. Whichever is reached first applies.

@@ -1,28 +1,20 @@
-//! The marks that say which epochs the store has kept, pruned or skipped.
+//! The records of which epochs the store has kept, pruned or skipped.
 //!
-//! A *fetched state* is a state that this replica has adopted from peers. It leaves a *gap*: the
-//! epochs that this store has skipped.
+//! A state that this replica has [fetched](crate::adopt) from peers leaves a *gap*: the epochs that
+//! this store has skipped.
 
 use super::{decision, epoch_key, get, put, rows};
 use crate::ports::{Column, Reader, Write};
 use smt_types::{Canonical, Epoch};
 
-/// Key in [`Column::Kept`] of the first epoch that is not deleted.
 const PRUNED: &[u8] = b"pruned";
 
-/// The key in [`Column::Kept`] of the first epoch that is kept in full, rather than only its
-/// payments.
 const THINNED: &[u8] = b"thinned";
 
-/// The prefix of the rows in [`Column::Kept`] that record gaps. The epoch of the fetched state
-/// follows it.
 const GAP: &[u8] = b"gap";
 
-/// Key in [`Column::Kept`] of the position of the log in the newest fetched state.
 const FETCHED: &[u8] = b"fetched";
 
-/// Key in [`Column::Kept`] of the epoch after the newest cut that was indexed without account
-/// histories.
 const HISTORIES: &[u8] = b"histories";
 
 /// Returns the epoch since which account histories are complete. Some earlier cuts were indexed
@@ -32,7 +24,6 @@ pub fn histories_since(reader: &dyn Reader) -> Epoch {
     get(reader, Column::Kept, HISTORIES).unwrap_or_default()
 }
 
-/// Returns the write that records that the cut of `epoch` gets no rows of account histories.
 pub(crate) fn put_without_histories(epoch: Epoch) -> Write {
     put(Column::Kept, HISTORIES.to_vec(), &Epoch(epoch.0.saturating_add(1)))
 }
@@ -51,12 +42,10 @@ pub fn thinned(reader: &dyn Reader) -> Epoch {
     thinned.max(pruned(reader))
 }
 
-/// Returns the write that records that only payments are kept of the epochs before `epoch`.
 pub(crate) fn put_thinned(epoch: Epoch) -> Write {
     put(Column::Kept, THINNED.to_vec(), &epoch)
 }
 
-/// Returns the write that records that the epochs before `epoch` are being deleted.
 pub(crate) fn put_pruned(epoch: Epoch) -> Write {
     put(Column::Kept, PRUNED.to_vec(), &epoch)
 }
@@ -78,13 +67,10 @@ pub fn fetched_position(reader: &dyn Reader) -> u64 {
     get(reader, Column::Kept, FETCHED).unwrap_or_default()
 }
 
-/// Returns the write that stores the position that `fetched_position` reads.
 pub(crate) fn put_fetched_position(position: u64) -> Write {
     put(Column::Kept, FETCHED.to_vec(), &position)
 }
 
-/// Returns the write that records a gap: a fetched state of epoch `fetched` replaces the state of
-/// epoch `before`.
 pub(crate) fn put_gap(before: Epoch, fetched: Epoch) -> Write {
     put(Column::Kept, [GAP, &epoch_key(fetched)].concat(), &before)
 }
@@ -127,8 +113,7 @@ pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
     epoch < thinned(reader) && !is_in_gap(reader, epoch)
 }
 
-/// Returns whether pruning explains why one of our applied records is missing. `open_epoch` is the
-/// record's field of that name: the first epoch for which we had not reported when we signed it.
+/// Returns whether pruning explains why one of our applied records is missing.
 #[must_use]
 pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> bool {
     // Suppose that our newest cut was e when we signed the record. Its batch can be pruned together

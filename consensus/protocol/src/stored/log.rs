@@ -5,7 +5,7 @@ use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader, Write};
 use smt_types::log::{Entry, Item, LogCertificate, LogVote};
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::operation::{Notes, Outcome};
+use smt_types::operation::{Outcome, Outputs};
 use smt_types::verdict::CallId;
 use smt_types::{Address, Canonical, Digest, Domain, Epoch, OperationId, PaymentId, Seq, hash};
 
@@ -33,8 +33,6 @@ const ANSWER_ENTRIES: usize = 512;
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
     let (mut found, mut length) = (Vec::new(), 0usize);
     for position in (position..=u64::MAX).take(ANSWER_ENTRIES) {
-        // This is a deliberate bug, which only a test of the simulator switches on: it counts the
-        // entries of earlier terms towards the limit.
         if planted(Bug::CountDroppedEntries) {
             let prefix = position.to_be_bytes();
             let dropped = rows(reader, Column::Entry, &prefix, &[])
@@ -77,16 +75,15 @@ pub fn outcome(reader: &dyn Reader, id: &OperationId) -> Option<(u64, Outcome)> 
     get(reader, Column::Outcome, &id.0.0)
 }
 
-/// Returns the details that are kept about an operation besides its outcome, such as its events.
-/// These `Notes` are unrelated to the notes of forgotten batches.
+/// Returns the [`Outputs`] of an operation.
 #[must_use]
-pub fn notes(reader: &dyn Reader, id: &OperationId) -> Notes {
-    get(reader, Column::Outcome, &notes_key(id)).unwrap_or_default()
+pub fn outputs(reader: &dyn Reader, id: &OperationId) -> Outputs {
+    get(reader, Column::Outcome, &outputs_key(id)).unwrap_or_default()
 }
 
-/// Returns the key of an operation's notes in [`Column::Outcome`]. It sorts right after the key of
-/// its outcome.
-pub(crate) fn notes_key(id: &OperationId) -> Vec<u8> {
+/// Returns the key of an operation's outputs in [`Column::Outcome`]. It sorts right after the key
+/// of its outcome.
+pub(crate) fn outputs_key(id: &OperationId) -> Vec<u8> {
     [&id.0.0[..], &[1]].concat()
 }
 
@@ -96,9 +93,8 @@ pub fn caused_by(reader: &dyn Reader, cause: &PaymentId) -> Option<OperationId> 
     get(reader, Column::Outcome, &cause_key(cause))
 }
 
-/// Returns the write by which [`caused_by`] finds an operation, if a credit has caused it.
-pub(crate) fn put_cause(notes: &Notes, id: OperationId) -> Option<Write> {
-    let cause = notes.due.as_ref()?.credit.as_ref()?;
+pub(crate) fn put_cause(outputs: &Outputs, id: OperationId) -> Option<Write> {
+    let cause = outputs.due.as_ref()?.credit.as_ref()?;
     Some(put(Column::Outcome, cause_key(&cause.payment), &id))
 }
 
@@ -114,8 +110,6 @@ pub(crate) fn first_attempt(
     get(reader, Column::Outcome, &call_key(call))
 }
 
-/// Returns the write by which [`first_attempt`] finds an item that has run, if that item is the
-/// first operation of its lane.
 pub(crate) fn put_first_attempt(item: &Item, id: OperationId) -> Option<Write> {
     let operation = &item.signed().filter(|signed| signed.operation.seq == Seq(0))?.operation;
     let attempt = (id, operation.method, hash::hash(Domain::Arguments, &operation.arguments));
@@ -129,9 +123,9 @@ pub(crate) fn delete_outcomes(reader: &dyn Reader, entry: &Entry) -> (Vec<Write>
     for (ordinal, item) in entry.numbered() {
         let Some((id, outcome)) = outcome_at(reader, ordinal, item) else { continue };
         bytes = bytes.saturating_add(outcome.map_or(0, |answer| answer.len()));
-        keys.extend([id.0.0.to_vec(), notes_key(&id)]);
+        keys.extend([id.0.0.to_vec(), outputs_key(&id)]);
         let row = match item {
-            Item::Due { .. } => put_cause(&notes(reader, &id), id),
+            Item::Due { .. } => put_cause(&outputs(reader, &id), id),
             _ => put_first_attempt(item, id),
         };
         keys.extend(row.map(|row| row.key));
@@ -139,7 +133,6 @@ pub(crate) fn delete_outcomes(reader: &dyn Reader, entry: &Entry) -> (Vec<Write>
     (keys.into_iter().map(|key| delete(Column::Outcome, key)).collect(), bytes)
 }
 
-/// Returns the key of a call in [`Column::Outcome`].
 fn call_key(call: &CallId) -> Vec<u8> {
     [&hash::hash_of(Domain::RequestLane, call).0[..], &[2]].concat()
 }
@@ -160,7 +153,6 @@ pub fn entries_of(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = Ent
     entry_keys(reader, epoch).filter_map(|(position, term)| entry(reader, position, term))
 }
 
-/// Returns the position and the term of each new entry of the cut of `epoch`.
 pub(crate) fn entry_keys(
     reader: &dyn Reader,
     epoch: Epoch,
@@ -181,11 +173,11 @@ pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Ou
     entry.numbered().filter_map(ran).collect()
 }
 
-/// Returns the writes that delete an entry from `Column::ObjectLog`, the index of operations by
-/// object. The entry has a row there for each object that it has called, directly or through
-/// another object.
+/// An entry has a row in `Column::ObjectLog` for each object that it has called, directly or
+/// through another object.
 pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iterator<Item = Write> {
-    let nested = outcomes(reader, entry).into_iter().flat_map(|(id, ..)| notes(reader, &id).calls);
+    let nested =
+        outcomes(reader, entry).into_iter().flat_map(|(id, ..)| outputs(reader, &id).calls);
     let objects: std::collections::BTreeSet<_> =
         entry.items.iter().filter_map(Item::object).chain(nested.map(|call| call.object)).collect();
     objects.into_iter().map(|object| {

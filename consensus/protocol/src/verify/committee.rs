@@ -16,7 +16,6 @@ use smt_types::{
     Signature, SignedOperation, SignedPayment, hash,
 };
 
-/// A signature to verify, with the signer's key and the signed digest.
 pub(super) type Signed = (PublicKey, Digest, Signature);
 
 /// Returns the cache key under which an operation is remembered as valid, and the key, digest and
@@ -29,7 +28,6 @@ pub(super) fn caller(signed: &SignedOperation) -> ([u8; 32], Signed) {
     (*hasher.finalize().as_bytes(), (operation.caller, id, *signature))
 }
 
-/// Returns the key, digest and signature to verify for a payment.
 pub(super) fn payer(signed: &SignedPayment) -> Signed {
     (signed.payment.payer, signed.payment.id().0, signed.signature)
 }
@@ -45,8 +43,7 @@ pub(super) struct CommitteeGate<'a> {
 }
 
 impl CommitteeGate<'_> {
-    /// Verifies the form and the signatures of a message from our own shard. Returns the ids and
-    /// slots of its payments if it is a batch, and an empty value otherwise.
+    /// Verifies the form and the signatures of a message from our own shard.
     pub(super) fn message(&self, message: &Message) -> Result<BatchPayments, Refused> {
         self.check_network_of_payments(message)?;
         match message {
@@ -63,8 +60,8 @@ impl CommitteeGate<'_> {
             Message::Excerpt(excerpt, votes) => return self.excerpt(excerpt, votes.as_deref()),
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;
-                // `advice` has the voter's reasons for refusing payments. If a reason cites a
-                // conflicting payment, the payer must really have signed that payment.
+                // If the voter's reason for refusing a payment cites a conflicting payment, the
+                // payer must really have signed that payment.
                 for (_, refusal) in advice.iter() {
                     let VoteRefusal::Locked(other) = refusal else { continue };
                     self.check_signatures(&[payer(other)], "locked payment")?;
@@ -100,7 +97,6 @@ impl CommitteeGate<'_> {
                 self.check_signatures(&items, "contested pair")?;
             }
             Message::Evidence(evidence) => {
-                // `convicts` verifies the evidence, and returns the replica that has misbehaved.
                 if evidence.convicts(self.committee, self.checker).is_none() {
                     return Err(Refused::Signature("evidence"));
                 }
@@ -125,8 +121,6 @@ impl CommitteeGate<'_> {
         Ok(BatchPayments::default())
     }
 
-    /// Pairs a digest and its signature with the key of `replica`, for later verification. Returns
-    /// `None` if the committee has no such member.
     pub(super) fn with_member_key(
         &self,
         replica: ReplicaIndex,
@@ -136,8 +130,6 @@ impl CommitteeGate<'_> {
         self.committee.keys(replica).map(|keys| (keys.ed25519, digest, signature))
     }
 
-    /// Verifies that the committee member `replica` has signed `digest`. `what` names the kind of
-    /// record in the error.
     fn check_signature(
         &self,
         replica: ReplicaIndex,
@@ -147,8 +139,6 @@ impl CommitteeGate<'_> {
     ) -> Result<(), Refused> {
         let (key, digest, signature) =
             self.with_member_key(replica, digest, signature).ok_or(Refused::Foreign(what))?;
-        // `check_member` is an ordinary signature check that may use tables precomputed for the
-        // key.
         if self.checker.check_member(&key, &digest, &signature) {
             Ok(())
         } else {
@@ -156,12 +146,10 @@ impl CommitteeGate<'_> {
         }
     }
 
-    /// Verifies several signatures at once, and fails if any is invalid.
     fn check_signatures(&self, items: &[Signed], what: &'static str) -> Result<(), Refused> {
         if self.checker.check_all(items) { Ok(()) } else { Err(Refused::Signature(what)) }
     }
 
-    /// Checks that the committee digest in a record is that of this committee.
     fn check_committee(&self, committee: &Digest, what: &'static str) -> Result<(), Refused> {
         if *committee == self.committee.digest() { Ok(()) } else { Err(Refused::Foreign(what)) }
     }
@@ -184,8 +172,6 @@ impl CommitteeGate<'_> {
         if are_ours { Ok(()) } else { Err(Refused::Foreign("payment")) }
     }
 
-    /// Returns the gateway's signatures of a batch and of its vote, to be verified. Returns `None`
-    /// if the gateway is not a member.
     pub(super) fn gateway_signatures(
         &self,
         batch: &Batch,
@@ -221,7 +207,6 @@ impl CommitteeGate<'_> {
         if header.network != self.network.id || header.shard != self.node.shard {
             return Err(Refused::Foreign("batch"));
         }
-        // The batch must have payments, and they must match the header's count and Merkle root.
         if !batch.is_consistent() {
             return Err(Refused::Malformed("batch"));
         }
@@ -275,7 +260,6 @@ impl CommitteeGate<'_> {
         Err(evidence.map_or(Refused::Signature("payment"), |e| Refused::Misbehaviour(Box::new(e))))
     }
 
-    /// Verifies an excerpt with the signatures of its gateway and payers, and the votes for it.
     fn excerpt(
         &self,
         excerpt: &Excerpt,
@@ -298,14 +282,12 @@ impl CommitteeGate<'_> {
         Ok(BatchPayments::of(&excerpt.selected))
     }
 
-    /// Returns the signatures in an excerpt, or `None` if its gateway is not a member.
     pub(super) fn excerpt_signatures(&self, excerpt: &Excerpt) -> Option<Vec<Signed>> {
         let Excerpt { header, signature, selected, .. } = excerpt;
         let gateway = self.with_member_key(header.gateway, header.digest(), *signature)?;
         Some(selected.iter().map(payer).chain([gateway]).collect())
     }
 
-    /// Verifies a log entry, its sequencer's vote, and the operations in it.
     fn entry(&self, entry: &Entry, vote: Option<&LogVote>) -> Result<(), Refused> {
         let SignedEntryHeader { header, signature } = &entry.signed;
         self.check_committee(&header.committee, "log entry")?;
@@ -317,8 +299,6 @@ impl CommitteeGate<'_> {
             (vote.replica, vote.term, vote.point.position, vote.point.entry)
                 == (header.sequencer, header.term, header.position, digest)
         };
-        // The items must match the header's count and Merkle root, positions begin at 1, and an
-        // attached vote must be the sequencer's vote for this entry.
         if !entry.is_consistent() || header.position == 0 || !vote.is_none_or(is_own) {
             return Err(Refused::Malformed("log entry"));
         }
@@ -353,7 +333,6 @@ impl CommitteeGate<'_> {
         self.check_signature(vote.replica, vote.digest(), vote.signature, "vote")
     }
 
-    /// Verifies the form of a batch's certificate and all its votes.
     fn certificate(&self, certificate: &Certificate) -> Result<(), Refused> {
         self.check_committee(&certificate.committee, "certificate")?;
         let count = certificate.votes.first().map_or(0, |part| part.bits.count());
@@ -366,8 +345,6 @@ impl CommitteeGate<'_> {
         )
     }
 
-    /// Returns the signatures of a certificate, to be verified. Returns `None` if a voter is not a
-    /// member.
     pub(super) fn votes(&self, certificate: &Certificate) -> Option<Vec<Signed>> {
         certificate
             .votes()
@@ -380,8 +357,6 @@ impl CommitteeGate<'_> {
         self.check_signature(applied.replica, applied.digest(), applied.signature, "applied")
     }
 
-    /// Verifies that a report is for this committee and shard, is well formed and within the size
-    /// limit, and is signed by its replica.
     fn report(&self, report: &Report) -> Result<(), Refused> {
         self.check_committee(&report.committee, "report")?;
         let is_long = report.to_bytes().len() > Report::bytes_max(self.committee.quorum());
@@ -395,8 +370,6 @@ impl CommitteeGate<'_> {
         self.check_signature(report.replica, report.digest(), report.signature, "report")
     }
 
-    /// Verifies the form and the signature of a proposal for a cut, and the reports and view
-    /// changes that are attached to justify it.
     fn proposal(&self, proposal: &Proposal) -> Result<(), Refused> {
         self.check_committee(&proposal.committee, "proposal")?;
         let value = &proposal.value;
@@ -417,7 +390,6 @@ impl CommitteeGate<'_> {
         self.check_signature(vote.replica, vote.digest(), vote.signature, "cut vote")
     }
 
-    /// Verifies a quorum of prepare or commit votes for a cut.
     fn phase_certificate(&self, certificate: &PhaseCertificate) -> Result<(), Refused> {
         self.check_committee(&certificate.committee, "phase certificate")?;
         if !certificate.is_well_formed(self.committee.quorum()) {
@@ -427,8 +399,8 @@ impl CommitteeGate<'_> {
         if is_signed { Ok(()) } else { Err(Refused::Signature("phase certificate")) }
     }
 
-    /// Verifies a replica's request to move a cut to a later view. If the request cites a prepared
-    /// value, it must have a quorum of prepare votes from an earlier view of the same epoch.
+    /// If a view change cites a prepared value, it must have a quorum of prepare votes from an
+    /// earlier view of the same epoch.
     fn view_change(&self, change: &ViewChange) -> Result<(), Refused> {
         self.check_committee(&change.committee, "view change")?;
         if let Some(prepared) = &change.prepared {
@@ -443,7 +415,6 @@ impl CommitteeGate<'_> {
         self.check_signature(change.replica, change.digest(), change.signature, "view change")
     }
 
-    /// Verifies a decided cut: a value for our shard, with a quorum of commit votes.
     fn decision(&self, decision: &Decision) -> Result<(), Refused> {
         let value = &decision.value;
         if !decision.is_well_formed(self.committee.quorum())
@@ -470,8 +441,7 @@ impl CommitteeGate<'_> {
         }
     }
 
-    /// Verifies a peer's answer to our request for the newest records that we have signed. A
-    /// replica asks for them after a start, to detect whether its store has lost any. So each
+    /// Verifies a peer's answer to our request for the newest records that we have signed. Each
     /// record must have this replica's own signature.
     fn records(&self, records: &Records) -> Result<(), Refused> {
         let me = self.node.replica;

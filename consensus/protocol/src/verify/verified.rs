@@ -1,6 +1,5 @@
-//! The results of the `Gate`, which verifies all input before a replica's state machine sees it.
-//! Only the gate can create `Verified` and `VerifiedMessage`, so these types prove that a value was
-//! checked. `Refused` is the reason why a check has failed.
+//! The results of the [`Gate`](super::Gate), which verifies all input before a replica's state
+//! machine sees it.
 
 use smt_types::evidence::Evidence;
 use smt_types::message::Message;
@@ -64,7 +63,6 @@ pub(crate) struct BatchPayments {
 }
 
 impl BatchPayments {
-    /// Computes the ids and slots of a batch's payments, without verifying their signatures.
     pub(crate) fn of(payments: &[SignedPayment]) -> BatchPayments {
         let (ids, slots) =
             payments.iter().map(|signed| (signed.payment.id(), signed.payment.slot())).unzip();

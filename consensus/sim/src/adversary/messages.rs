@@ -207,8 +207,8 @@ records! {
     HeaderSignature { replica, ed25519, jub };
     SignedHeader { header, signature };
     CertifiedHeader { header, changes, signatures } => plausible::certified_header;
-    LinkChanges { 0 };
-    LinkChange { peer, sent, received };
+    ChannelChanges { 0 };
+    ChannelChange { peer, sent, received };
     Channel { count, sum, chain };
     Credit { payer, seq, payment, payee, amount, content } => plausible::credit;
     Stretch { 0 } => plausible::stretch;

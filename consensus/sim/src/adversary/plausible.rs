@@ -12,7 +12,7 @@ use smt_types::Excerpt;
 use smt_types::credit::{Channel, Content, Credit, CreditBundle, Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, PhaseCertificate};
 use smt_types::evidence::SignedHeader;
-use smt_types::header::{CertifiedHeader, HeaderSignature, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges, HeaderSignature};
 use smt_types::log::{EntryHeader, LogCertificate, LogVote};
 use smt_types::operation::CALL_US;
 use smt_types::report::{BatchBits, Report, SourceCount};
@@ -223,8 +223,8 @@ pub(super) fn bundle(bundle: CreditBundle, forger: &mut Forger<'_>) -> Option<Cr
     let (source, sent) = (forger.neighbour(), bundle.parcels.0.last()?.after());
     let mut headers = forger.coalition.heard.all::<CertifiedHeader>(RECORD);
     let mut header = headers.find(|known| known.header.shard == source)?.clone();
-    let change = LinkChange { peer: bundle.destination, sent, received: Channel::default() };
-    header.changes = LinkChanges(Bounded::truncated(vec![change]));
+    let change = ChannelChange { peer: bundle.destination, sent, received: Channel::default() };
+    header.changes = ChannelChanges(Bounded::truncated(vec![change]));
     header.header.epoch = Epoch(number(forger, "epoch", header.header.epoch.0));
     Some(CreditBundle { header, ..bundle })
 }

@@ -9,7 +9,7 @@ use smt_consensus::Network;
 use smt_types::committee::quorum;
 use smt_types::credit::Channel;
 use smt_types::crypto::Field;
-use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges};
 use smt_types::hierarchy::{Tree, global_root};
 use smt_types::{
     Amount, Bounded, Committee, DenseTime, Digest, Epoch, Lamport, NetworkId, ReplicaIndex,
@@ -180,12 +180,12 @@ impl Shard {
         let channel = |map: &BTreeMap<ShardAddress, Channel>, peer: &ShardAddress| {
             map.get(peer).copied().unwrap_or_default()
         };
-        let change = |peer: &ShardAddress| LinkChange {
+        let change = |peer: &ShardAddress| ChannelChange {
             peer: *peer,
             sent: channel(&self.sent, peer),
             received: channel(&self.received, peer),
         };
-        let changes = LinkChanges(Bounded::truncated(touched.iter().map(change).collect()));
+        let changes = ChannelChanges(Bounded::truncated(touched.iter().map(change).collect()));
         let (since, ahead_us) = plan.jump;
         let lead_us = if number == 0 && now >= since {
             ahead_us.saturating_sub((now - since) / 2)
@@ -208,7 +208,7 @@ impl Shard {
 }
 
 /// Has a quorum of its shard sign a header.
-pub(super) fn certify(header: SnapshotHeader, changes: LinkChanges) -> CertifiedHeader {
+pub(super) fn certify(header: SnapshotHeader, changes: ChannelChanges) -> CertifiedHeader {
     let header = SnapshotHeader { links: changes.digest(), ..header };
     let number = header.shard.index() as usize;
     let sign = |replica: usize| {

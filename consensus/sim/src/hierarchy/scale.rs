@@ -8,7 +8,7 @@ use crate::keys::StandIn;
 use crate::random::Random;
 use smt_hierarchy::{Message, SignedSummary, Summary};
 use smt_types::clock::SierpinskiClock;
-use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges};
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Canonical as _, ShardAddress};
 use std::collections::BTreeMap;
@@ -40,14 +40,14 @@ pub fn formula(level: u8) -> u64 {
         stops: BTreeMap::new(),
     };
     let Ledger { network, mut headers } = Ledger::draw(&plan, &mut Random::new(1));
-    let change = LinkChange {
+    let change = ChannelChange {
         peer: ShardAddress::ROOT,
         sent: Default::default(),
         received: Default::default(),
     };
     let changes = vec![change; CHANNELS.min(ShardAddress::count(level) as usize - 1)];
     let mut sample = CertifiedHeader {
-        changes: LinkChanges(Bounded::truncated(changes)),
+        changes: ChannelChanges(Bounded::truncated(changes)),
         ..headers.remove(0).certified
     };
     sample.header.levels = SierpinskiClock::new(level);

@@ -434,7 +434,7 @@ impl Step<'_> {
 
     /// The message or reply that has caused the item's call.
     fn credit(&self) -> Option<&Credit> {
-        self.ran?.notes.due.as_ref()?.credit.as_ref()
+        self.ran?.outputs.due.as_ref()?.credit.as_ref()
     }
 
     /// The caller, the holder and the numbers of an operation that has called this method of the
@@ -493,7 +493,7 @@ impl Step<'_> {
         }
         if let Some((caller, holder, _)) = self.asks(RegistryMethod::ReleaseGas) {
             let price = u128::from(self.before.gas(&holder).balance) * fee / u128::from(FEE_GAS);
-            let sent = self.ran.iter().flat_map(|ran| &ran.notes.sent);
+            let sent = self.ran.iter().flat_map(|ran| &ran.outputs.sent);
             let paid: Vec<_> =
                 sent.map(|payment| (payment.payee, u128::from(payment.amount.0) + fee)).collect();
             hold!(
@@ -511,14 +511,14 @@ impl Step<'_> {
     fn is_paid(&self, bill: &Bill) -> Check {
         let Used { share, cost, has_run, gas } = *self.used;
         let own = if has_run { cost.fuel + BYTE_GAS * cost.bytes } else { 0 };
-        let sent = self.ran.iter().flat_map(|ran| &ran.notes.sent);
+        let sent = self.ran.iter().flat_map(|ran| &ran.outputs.sent);
         let postage = sent
             .filter(|sent| !sent.has_money() && !sent.is_reply())
             .map(|sent| sent.gas() + REPLY_GAS);
         // The simulator's programs declare no gas for replies, and ask for none to payments to
         // keys. Either would cost further postage.
         let whole = own + postage.sum::<u64>();
-        let noted = self.ran.map_or(whole, |ran| ran.notes.gas);
+        let noted = self.ran.map_or(whole, |ran| ran.outputs.gas);
         hold!(PAYER, noted == whole, "a call that has cost {whole} gas is noted with {noted}");
         let owed = whole.saturating_sub(bill.prepaid);
         hold!(PAYER, gas <= owed, "{bill:?} is charged {gas} for an item that has cost {whole}");

@@ -7,7 +7,7 @@ use crate::watch::Check;
 use crate::watch::model::Outgoing;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::position_of;
-use smt_types::operation::Notes;
+use smt_types::operation::Outputs;
 use smt_types::{Address, Amount, CutValue, Limits, PaymentId, Seq, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::take;
@@ -33,7 +33,7 @@ pub struct Objects {
     /// The replies that cuts have credited to objects, and that have caused no call.
     replies: BTreeSet<PaymentId>,
     /// Of each operation that has run, by shard and ordinal.
-    notes: BTreeMap<(ShardAddress, u64), Notes>,
+    outputs: BTreeMap<(ShardAddress, u64), Outputs>,
     /// What operations have sent, and no cut holds.
     uncut: BTreeMap<(ShardAddress, u64), Vec<Credit>>,
     /// All that objects have sent, and all replies.
@@ -154,17 +154,17 @@ impl Objects {
     }
 
     /// A replica has run the operation at an ordinal of a shard.
-    pub(super) fn ran(&mut self, at: (ShardAddress, u64), is_ok: bool, notes: Notes) -> Check {
-        if let Some(known) = self.notes.insert(at, notes.clone()) {
+    pub(super) fn ran(&mut self, at: (ShardAddress, u64), is_ok: bool, outputs: Outputs) -> Check {
+        if let Some(known) = self.outputs.insert(at, outputs.clone()) {
             hold!(
                 "15 one log",
-                known == notes,
-                "at {at:?} one replica has {notes:?}, another {known:?}"
+                known == outputs,
+                "at {at:?} one replica has {outputs:?}, another {known:?}"
             );
             return Ok(());
         }
-        let mut others = notes.sent.as_slice();
-        match notes.due.and_then(|due| due.credit) {
+        let mut others = outputs.sent.as_slice();
+        match outputs.due.and_then(|due| due.credit) {
             Some(reply) if reply.is_reply() => {
                 hold!(
                     NAME,
@@ -190,7 +190,7 @@ impl Objects {
             }
         }
         hold!(NAME, is_ok || others.is_empty(), "a failed call sends {others:?}");
-        for credit in notes.sent {
+        for credit in outputs.sent {
             hold!(
                 NAME,
                 self.sent.insert(credit.payment, credit.clone()).is_none(),

@@ -12,7 +12,7 @@ use smt_ledger::ShardLedger;
 use smt_types::cut::Proposal;
 use smt_types::log::{Entry, LogVote};
 use smt_types::message::NodeId;
-use smt_types::operation::{Notes, Outcome};
+use smt_types::operation::{Outcome, Outputs};
 use smt_types::report::Report;
 use smt_types::{Canonical, CutValue, Digest, Epoch, LogHead, OperationId, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -139,11 +139,11 @@ impl Watch {
 
     /// An operation has run, and that is durable.
     pub(super) fn outcome(&mut self, node: NodeId, id: &[u8], value: &[u8]) -> Check {
-        // Notes follow their outcome, under a longer key.
+        // Outputs follow their outcome, under a longer key.
         if let (id, [1]) = id.split_at(32) {
             let at = (node.shard, self.ordered.ordinals[id]);
-            let notes = Notes::from_bytes(value, usize::MAX).unwrap();
-            return self.model.objects.ran(at, self.ordered.ran[&at].1.is_ok(), notes);
+            let outputs = Outputs::from_bytes(value, usize::MAX).unwrap();
+            return self.model.objects.ran(at, self.ordered.ran[&at].1.is_ok(), outputs);
         }
         // The only other longer key is that of the row by which a finding looks a call up.
         let Ok(operation) = id.try_into() else { return Ok(()) };

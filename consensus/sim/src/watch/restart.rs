@@ -160,7 +160,7 @@ impl Watch {
                 self.model.objects.ran(
                     (shard, ran.ordinal),
                     ran.outcome.is_ok(),
-                    ran.notes.clone(),
+                    ran.outputs.clone(),
                 )?;
             }
             gas_fees.push((shard, gas_fee as i128));

@@ -8,7 +8,7 @@ use crate::watch::model::Totals;
 use crate::watch::{Check, Watch};
 use smt_consensus::ports::{Column, Write};
 use smt_types::credit::{Channel, Parcel, Stretch};
-use smt_types::header::LinkChanges;
+use smt_types::header::ChannelChanges;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{Address, Digest, Epoch, PaymentId, ShardAddress};
 use std::collections::BTreeMap;
@@ -100,7 +100,7 @@ impl Watch {
         &self,
         node: NodeId,
         epoch: Epoch,
-        changes: &LinkChanges,
+        changes: &ChannelChanges,
     ) -> Check {
         let Totals { sent, received, .. } = &self.model.totals[&node.shard][epoch.0 as usize];
         for change in changes.0.iter() {

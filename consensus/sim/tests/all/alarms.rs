@@ -11,7 +11,7 @@ use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::random::Random;
 use smt_sim::shape::{SHRUNK, START, shape_along};
 use smt_types::credit::{ChainPart, Channel, Content, Credit, CreditBundle, Parcel, Stretch};
-use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges};
 use smt_types::message::Message;
 use smt_types::{Bounded, Epoch, Limits, ReplicaIndex};
 use std::collections::BTreeSet;
@@ -86,8 +86,11 @@ impl Scene {
         let (shape, destination) = (self.lab.shape.clone(), self.lab.shape.shards[VICTIM]);
         let parcel = Parcel::new(self.cursor(), vec![credit]).unwrap();
         let (sent, received) = (parcel.after(), Channel::default());
-        let changes =
-            LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
+        let changes = ChannelChanges(Bounded::truncated(vec![ChannelChange {
+            peer: destination,
+            sent,
+            received,
+        }]));
         let mut header = shape.network.genesis_headers[SOURCE].clone();
         (header.epoch, header.links, header.dense.time_us) =
             (Epoch(500), changes.digest(), self.lab.now);

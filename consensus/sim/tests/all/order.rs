@@ -2,7 +2,7 @@
 //! `smt-sim order` goes deeper.
 
 use smt_consensus::order::failover::{NoCut, next_cut};
-use smt_consensus::order::log::{Counted, Link, Log, LogReport, OPEN_MAX, Taken};
+use smt_consensus::order::log::{Counted, Log, LogReport, OPEN_MAX, Placement, Taken};
 use smt_sim::order::{Bounds, search};
 use smt_sim::shape::shape;
 use smt_types::cut::Phase;
@@ -33,9 +33,14 @@ fn point(position: u64, kind: u8) -> LogPoint {
 }
 
 /// An entry of the first sequencer, replica 0.
-fn link(position: u64, kind: u8) -> Link {
+fn placement(position: u64, kind: u8) -> Placement {
     let (term, sequencer) = (Epoch(0), ReplicaIndex(0));
-    Link { term, sequencer, point: point(position, kind), before: point(position - 1, kind).entry }
+    Placement {
+        term,
+        sequencer,
+        point: point(position, kind),
+        before: point(position - 1, kind).entry,
+    }
 }
 
 fn vote(position: u64, kind: u8, replica: u8) -> LogVote {
@@ -53,7 +58,7 @@ fn vote(position: u64, kind: u8, replica: u8) -> LogVote {
 #[test]
 fn four_prepare_before_they_commit() {
     let mut log = log(4, 1, LogHead::default());
-    log.take(link(1, 1));
+    log.take(placement(1, 1));
     assert_eq!(log.next_vote(), Some((Phase::Prepare, point(1, 1))));
     assert_eq!(log.count(&vote(1, 1, 1)), Counted::Open);
     assert_eq!(log.count(&vote(1, 1, 0)), Counted::Open);
@@ -70,10 +75,13 @@ fn four_prepare_before_they_commit() {
 #[test]
 fn liars_fill_nothing() {
     let mut log = log(4, 1, LogHead::default());
-    assert_eq!(log.take(link(OPEN_MAX, 1)), Taken::Held);
-    assert_eq!(log.take(link(OPEN_MAX + 1, 1)), Taken::Ignored);
-    assert_eq!(log.take(link(OPEN_MAX, 2)), Taken::Twice(point(1, 1).entry));
-    assert_eq!(log.take(Link { sequencer: ReplicaIndex(2), ..link(1, 1) }), Taken::Ignored);
+    assert_eq!(log.take(placement(OPEN_MAX, 1)), Taken::Held);
+    assert_eq!(log.take(placement(OPEN_MAX + 1, 1)), Taken::Ignored);
+    assert_eq!(log.take(placement(OPEN_MAX, 2)), Taken::Twice(point(1, 1).entry));
+    assert_eq!(
+        log.take(Placement { sequencer: ReplicaIndex(2), ..placement(1, 1) }),
+        Taken::Ignored
+    );
     assert_eq!(log.count(&vote(1, 1, 3)), Counted::Open);
     assert_eq!(log.count(&vote(1, 2, 3)), Counted::Twice(point(1, 1).entry));
     let before = log.clone();
@@ -90,19 +98,19 @@ fn what_is_missing_is_asked_for_from_the_first_gap_on() {
     let mut log = log(4, 1, LogHead::default());
     // A cut covers nine entries, and they come in parts.
     assert_eq!((log.cover(point(9, 1)).is_err(), log.first_missing()), (true, 1));
-    assert!((1..4).all(|position| log.take(link(position, 1)) == Taken::Held));
+    assert!((1..4).all(|position| log.take(placement(position, 1)) == Taken::Held));
     assert_eq!(log.first_missing(), 4);
-    log.take(link(6, 1));
+    log.take(placement(6, 1));
     assert_eq!(log.first_missing(), 4);
     // A liar's entry fits the one before. That it is not the right one shows when all behind it are
     // here.
-    log.take(link(4, 1));
-    log.take(Link { before: point(4, 1).entry, ..link(5, 2) });
+    log.take(placement(4, 1));
+    log.take(Placement { before: point(4, 1).entry, ..placement(5, 2) });
     // An answer that begins with an entry held here could be used up by it.
     assert_eq!(log.first_missing(), 7);
-    (6..10).for_each(|position| _ = log.take(link(position, 1)));
+    (6..10).for_each(|position| _ = log.take(placement(position, 1)));
     assert_eq!(log.first_missing(), 5);
-    log.take(link(5, 1));
+    log.take(placement(5, 1));
     assert_eq!((log.cover(point(9, 1)), log.first_missing()), (Ok(()), 10));
 }
 
@@ -111,7 +119,7 @@ fn a_sequencer_waits_with_eight_open_entries() {
     let mut log = log(3, 0, LogHead::default());
     for position in 1..=OPEN_MAX {
         assert_eq!(log.next_entry(), Some(point(position - 1, 1)));
-        log.take(link(position, 1));
+        log.take(placement(position, 1));
     }
     assert_eq!(log.next_entry(), None);
 }
@@ -121,7 +129,7 @@ fn a_restarted_sequencer_uses_no_position_twice() {
     // It has forgotten what was final, and has signed more entries than may be open.
     let mut log = log(4, 0, LogHead::default());
     for position in 1..=2 * OPEN_MAX {
-        assert_eq!(log.take(link(position, 1)), Taken::Held);
+        assert_eq!(log.take(placement(position, 1)), Taken::Held);
     }
     assert_eq!(log.next_entry(), None);
 }
@@ -129,9 +137,9 @@ fn a_restarted_sequencer_uses_no_position_twice() {
 #[test]
 fn two_entries_of_a_triad_at_one_position_stop_its_log() {
     let mut log = log(3, 1, LogHead::default());
-    log.take(link(1, 1));
+    log.take(placement(1, 1));
     assert_eq!(log.next_vote(), Some((Phase::Commit, point(1, 1))));
-    assert_eq!(log.take(link(1, 2)), Taken::Twice(point(1, 1).entry));
+    assert_eq!(log.take(placement(1, 2)), Taken::Twice(point(1, 1).entry));
     assert_eq!(log.next_vote(), None);
     assert_eq!(next_cut(&log, Epoch(1), &BTreeMap::new()), Err(NoCut::Forked));
 }

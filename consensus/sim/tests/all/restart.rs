@@ -16,7 +16,7 @@ use smt_sim::shape::{SHRUNK, START, Shape, shape_along};
 use smt_sim::wallets::attempt;
 use smt_sim::world::World;
 use smt_types::credit::{Channel, Credit, Parcel};
-use smt_types::header::LinkChange;
+use smt_types::header::ChannelChange;
 use smt_types::message::Message;
 use smt_types::payment::Intent;
 use smt_types::{
@@ -323,8 +323,8 @@ fn an_export_cannot_invent_a_channel() {
     let credit = forge::credit(payer, 0, [7; 32], thief, 400);
     let parcel = Parcel::new(Channel::default(), vec![credit]).unwrap();
     let (sent, mut exports) = (Channel { count: 0, ..parcel.after() }, exports(&lab));
-    let link = LinkChange { peer: lab.shape.shards[1], sent, received: Channel::default() };
-    exports[3].1.state.opening.links.0 = Bounded::truncated(vec![link]);
+    let link = ChannelChange { peer: lab.shape.shards[1], sent, received: Channel::default() };
+    exports[3].1.state.opening.channels.0 = Bounded::truncated(vec![link]);
     exports[3].1.parcels.push(parcel);
     let error = execute(&lab.shape, &exports, &Choices::default()).unwrap_err();
     assert!(matches!(error, RestartError::Export { .. }), "{error}");

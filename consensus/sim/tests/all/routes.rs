@@ -6,7 +6,7 @@ mod backlog;
 use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::stored::{self, HistoryRow};
-use smt_consensus::{Event, Ledger as _, index, links};
+use smt_consensus::{Event, Ledger as _, channels, index};
 use smt_sim::closing::Trial;
 use smt_sim::forge;
 use smt_sim::lab::{Lab, Mail, pay};
@@ -172,7 +172,7 @@ fn pruning_at_a_relay_leaves_only_the_newest_headers_of_its_channels() {
             (trial.lab.replica(RELAY_NODE).decided(), &mut trial.lab.places[RELAY_NODE].store);
         let newest = |store: &Store| {
             peers.map(|peer| {
-                [links::own_header_for(store, here, peer), stored::linked_header(store, peer)]
+                [channels::own_header_for(store, here, peer), stored::linked_header(store, peer)]
             })
         };
         let before = newest(store);

@@ -500,14 +500,14 @@ fn views_meet_after_one_replica_was_alone() {
 #[test]
 fn a_header_of_epoch_zero_credits_nothing() {
     use smt_types::credit::{Channel, CreditBundle, Stretch};
-    use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+    use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges};
     let lab = Lab::new(1);
     let (source, here) = (lab.places[3].id.shard, lab.places[0].id.shard);
     let (payer, payee) = (lab.owner(3, 0), lab.owner(0, 0));
     let credit = forge::credit(payer.address, 0, [7; 32], payee.address, 1_000_000);
     let parcels = Stretch(Bounded::truncated(forge::one_by_one(&[credit])));
     let sent = parcels.0[0].after();
-    let changes = LinkChanges(Bounded::truncated(vec![LinkChange {
+    let changes = ChannelChanges(Bounded::truncated(vec![ChannelChange {
         peer: here,
         sent,
         received: Channel::default(),

@@ -13,7 +13,7 @@ use smt_sim::{Options, sweep};
 use smt_types::credit::{Credit, CreditBundle, Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::evidence::SignedHeader;
-use smt_types::header::{CertifiedHeader, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChanges};
 use smt_types::message::Message;
 use smt_types::report::Report;
 use smt_types::{
@@ -282,7 +282,7 @@ fn a_thief_and_one_other_of_three_cannot_close() {
 fn certified_by_old_keys(
     lab: &Lab,
     header: SnapshotHeader,
-    changes: LinkChanges,
+    changes: ChannelChanges,
 ) -> CertifiedHeader {
     let old = &lab.shape.network.committees[0];
     let header = SnapshotHeader { committee: old.element(), links: changes.digest(), ..header };
@@ -358,7 +358,7 @@ fn a_quorum_of_old_keys_pays_no_credits() {
             let header =
                 SnapshotHeader { epoch: Epoch(epoch), next: old, ..closing.header.clone() };
             let header =
-                certified_by_old_keys(lab, header, LinkChanges(Bounded::truncated(vec![link])));
+                certified_by_old_keys(lab, header, ChannelChanges(Bounded::truncated(vec![link])));
             let parcels = Stretch(Bounded::truncated(vec![parcel.clone()]));
             let bundle = CreditBundle { header, destination: payee.shard, parcels };
             lab.hand(from, replicas, Message::Credits(Box::new(bundle)));

@@ -14,8 +14,7 @@ pub struct Excerpt {
     pub header: BatchHeader,
     /// The gateway's ed25519 signature over the header digest.
     pub signature: Signature,
-    /// The payments that `bits` selects, in the batch's order. [`Excerpt::payment`] finds one by
-    /// its index in the batch.
+    /// The payments that `bits` selects, in the batch's order.
     pub selected: Bounded<SignedPayment, { MAX_BATCH_PAYMENTS as usize }>,
     /// Which of the batch's payments are included.
     pub bits: Bitmap,
@@ -101,7 +100,6 @@ impl Excerpt {
         }
     }
 
-    /// Builds the excerpt with the payments `bits` from excerpts of the same batch.
     fn gather(sources: &[&Excerpt], bits: Bitmap) -> Option<Excerpt> {
         let trees: Vec<BatchTree> = sources.iter().filter_map(|source| source.tree()).collect();
         let node_at =

@@ -1,5 +1,5 @@
 use super::*;
-use crate::header::{Leaf, LinkChanges};
+use crate::header::{ChannelChanges, Leaf};
 use crate::hierarchy::global_root;
 use crate::{Canonical as _, DenseTime, Digest, Epoch, Lamport, NetworkId, Rules};
 use proptest::prelude::*;
@@ -23,7 +23,7 @@ fn header(shard: ShardAddress) -> SnapshotHeader {
         rules: Rules::OBJECTS,
         more: Field::ZERO,
         levels: SierpinskiClock::new(shard.level()),
-        links: LinkChanges::default().digest(),
+        links: ChannelChanges::default().digest(),
     }
 }
 

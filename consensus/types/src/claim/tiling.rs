@@ -1,12 +1,8 @@
 //! Decides which circuit proves which triangle of shards. Provers and verifiers must agree on this.
 //!
-//! The circuit `Step` proves a small triangle directly from its shards' headers. The height of that
-//! triangle is the *span*, so it has 3^span shards. Each larger triangle is proven by a `Join` of
-//! the proofs of its three parts.
-//!
-//! A triangle's *level* is its depth in the hierarchy, where the whole network has level 0. For
-//! example, with 81 shards and a span of 3, three `Step`s prove the triangles of level 1, and one
-//! `Join` combines them.
+//! A triangle's level is its depth in the hierarchy, where the whole network has level 0. For
+//! example, with 81 shards and a [span](Tiling::span) of 3, three `Step`s prove the triangles of
+//! level 1, and one `Join` combines them.
 
 use crate::ShardAddress;
 use crate::crypto::Field;
@@ -18,7 +14,6 @@ use std::sync::LazyLock;
 /// The maximum number of levels of `Join`s above the `Step`s.
 pub const JOIN_LEVELS_MAX: usize = 6;
 
-/// The hash of the dummy leaf that stands in for a missing shard in a `Step`.
 static PADDING: LazyLock<Field> = LazyLock::new(|| Leaf::padding().hash());
 
 /// How proofs cover a network: a `Step` for each triangle of 3^span shards, and a `Join` for each
@@ -51,7 +46,7 @@ impl Tiling {
         self.level
     }
 
-    /// Returns the span: one `Step` has room for 3^span shards.
+    /// Returns the *span*: one `Step` has room for 3^span shards.
     #[must_use]
     pub const fn span(self) -> u8 {
         self.span

@@ -1,9 +1,9 @@
 //! The messages in which credits travel between replicas of different shards.
 //!
-//! The sending shard is the *source*. It has an outbox for each destination, and its snapshot
-//! headers commit to the newest parcel of each outbox. Every parcel contains the hash of the parcel
-//! before it. So the receiver verifies the newest parcels against a header (`CreditBundle`), and
-//! then works backwards through any earlier parcels that it lacks (`ChainPart`).
+//! The sending shard has an outbox for each destination, and its snapshot headers commit to the
+//! newest [`Parcel`](super::Parcel) of each outbox. The receiver verifies the newest parcels
+//! against a header (`CreditBundle`), and then works backwards through any earlier parcels that it
+//! lacks (`ChainPart`).
 
 use super::Stretch;
 use crate::ShardAddress;

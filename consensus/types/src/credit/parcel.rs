@@ -1,10 +1,9 @@
 //! Parcels: the units in which credits are hashed, stored and sent.
 //!
-//! A *channel* carries credits from one shard to another, and its parcels form a hash chain. Each
-//! parcel contains the channel's state before it, and its hash is part of the state after it. So a
-//! receiver that trusts one state of the channel can verify the parcels that end there, and can
-//! then trust the state at which they begin. It verifies a backlog of any length in this way,
-//! backwards and one message at a time.
+//! The parcels of a [`Channel`] form a hash chain. Each parcel contains the channel's state before
+//! it, and its hash is part of the state after it. So a receiver that trusts one state of the
+//! channel can verify the parcels that end there, and can then trust the state at which they begin.
+//! It verifies a backlog of any length in this way, backwards and one message at a time.
 
 use super::Credit;
 use crate::Bounded;
@@ -18,7 +17,6 @@ use std::sync::Arc;
 /// processor's full speed, and the store writes it as one value.
 pub const MAX_PARCEL_CREDITS: usize = 128;
 
-/// The maximum number of parcels in a [`Stretch`].
 const MAX_STRETCH_PARCELS: usize = 2048;
 
 /// The size in bytes at which a sender stops adding parcels to a [`Stretch`].
@@ -38,12 +36,12 @@ pub struct Channel {
     pub chain: Digest,
 }
 
-/// Consecutive credits that one cut has issued for one channel.
+/// A *parcel*: consecutive credits that one cut has issued for one channel.
 ///
-/// A parcel's *body* is the encoding of the [`Channel`] before it and of the list of its credits.
-/// On the wire, a parcel is its body as a byte string. The hash is computed when a parcel is
-/// created or decoded, and the body is kept, so storing and sending only copy bytes. Clones share
-/// the credits and the body.
+/// A parcel's body is the encoding of the [`Channel`] before it and of the list of its credits. On
+/// the wire, a parcel is its body as a byte string. The hash is computed when a parcel is created
+/// or decoded, and the body is kept, so storing and sending only copy bytes. Clones share the
+/// credits and the body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parcel {
     before: Channel,
@@ -62,8 +60,6 @@ impl Parcel {
         Parcel::with_body(before, credits, body)
     }
 
-    /// Validates a parcel whose `body` is already encoded, and computes the channel's state after
-    /// it.
     fn with_body(before: Channel, credits: Vec<Credit>, body: Vec<u8>) -> Option<Parcel> {
         if !(1..=MAX_PARCEL_CREDITS).contains(&credits.len()) {
             return None;
@@ -125,7 +121,6 @@ impl BorshSerialize for Parcel {
 }
 
 impl BorshDeserialize for Parcel {
-    /// Decodes a parcel's body, validates it, and computes the channel's state after the parcel.
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Parcel> {
         let body = read_bytes(reader)?;
         let (before, credits) =
@@ -164,7 +159,6 @@ impl Stretch {
     }
 }
 
-/// Returns whether a stretch with this number of parcels and bytes fills a message.
 fn is_full(parcels: usize, bytes: usize) -> bool {
     parcels >= MAX_STRETCH_PARCELS || bytes >= STRETCH_BYTES
 }

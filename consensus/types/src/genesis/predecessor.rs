@@ -1,8 +1,7 @@
 //! The part of a genesis that continues an old network (`docs/internals/restart.md`).
 //!
 //! Operators can *restart* a stopped network: they derive a new genesis from its stores, and the
-//! new network takes over the accounts and objects. These types record where that state came from,
-//! and commit to it.
+//! new network takes over the accounts and objects.
 
 use crate::codec::Bounded;
 use crate::limits::MAX_SHARDS;
@@ -14,8 +13,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// so that JavaScript clients can represent them exactly.
 pub const MAX_ANCESTORS: usize = 1024;
 
-/// Describes the old network that a genesis continues, and the state that the new network takes
-/// over.
+/// Describes the *predecessor*, the old network that a genesis continues, and the state that the
+/// new network takes over.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Predecessor {
     /// All earlier networks, starting with the most recent.

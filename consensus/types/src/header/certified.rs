@@ -1,9 +1,8 @@
 //! Signing a snapshot header, and verifying that a quorum has signed it.
 //!
-//! Each replica makes a *double signature*: one with ed25519, and one with BabyJubJub, which
-//! circuits can verify. Below, q is the committee's quorum.
+//! Below, q is the committee's quorum.
 
-use super::{LinkChanges, SnapshotHeader};
+use super::{ChannelChanges, SnapshotHeader};
 use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::crypto::Field;
@@ -11,9 +10,10 @@ use crate::signer::{Checker, Signer};
 use crate::{Digest, Epoch, JubSignature, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// One replica's two signatures of a header. They count only if both verify. Without this rule, a
-/// Byzantine replica could contribute a valid ed25519 signature with an invalid BabyJubJub one, and
-/// the header would be certified although no circuit could prove it.
+/// A *double signature* of a header by one replica: one with ed25519, and one with BabyJubJub,
+/// which circuits can verify. It counts only if both verify. Without this rule, a Byzantine replica
+/// could contribute a valid ed25519 signature with an invalid BabyJubJub one, and the header would
+/// be certified although no circuit could prove it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HeaderSignature {
     /// The signer.
@@ -49,7 +49,7 @@ pub struct CertifiedHeader {
     /// The header.
     pub header: SnapshotHeader,
     /// The outboxes and cursors that changed in the header's epoch.
-    pub changes: LinkChanges,
+    pub changes: ChannelChanges,
     /// The signatures of a quorum.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
 }

@@ -1,19 +1,15 @@
 //! A snapshot header in the form that circuits read.
 //!
 //! The global cut is a Merkle tree with one leaf for each shard's header, and three children under
-//! each inner node. This file defines the leaf and its Poseidon hash.
+//! each inner node.
 //!
 //! A leaf must never be mistaken for an inner node, or an attacker could pass off a header as a
 //! node and hide other headers below it. An inner node is the Poseidon hash of three elements. A
 //! leaf is always the hash of a tag and nine elements, however many levels the network has.
 //!
-//! A header's *flows* are the totals of money that its shard has sent to and received from other
-//! shards. At each level of the hierarchy, the shard or the triangle that contains it has two
-//! siblings, and there is one pair of totals for each sibling.
-//!
-//! To keep the leaf's size fixed, the flows enter it as a single hash. If the leaf listed them
-//! instead, it would grow with the number of levels and be hashed in blocks. For some networks the
-//! last block would then have exactly three elements, like an inner node.
+//! To keep the leaf's size fixed, the header's [`Flows`] enter it as a single hash. If the leaf
+//! listed them instead, it would grow with the number of levels and be hashed in blocks. For some
+//! networks the last block would then have exactly three elements, like an inner node.
 
 use crate::Digest;
 use crate::clock::{Flows, SierpinskiClock};
@@ -21,7 +17,6 @@ use crate::codec::to_bytes;
 use crate::crypto::{Cache, Field, poseidon, poseidon_many};
 use std::sync::LazyLock;
 
-/// The first element of every leaf's hash: the ASCII text "smt header", read as a number.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
 
 /// Caches the hashes of flows, which are four fifths of a leaf's cost, and which change only when
@@ -86,7 +81,6 @@ impl Leaf {
         poseidon(&[tag, address, epoch, time, supply, committee, next, high, low, flows])
     }
 
-    /// Returns the Poseidon hash of the flows, which is cached under their cheaper BLAKE3 hash.
     fn hash_of_flows(&self) -> Field {
         let cache_key = blake3::hash(&to_bytes(&self.flows));
         FLOWS.get(cache_key.as_bytes(), || poseidon_many(&flow_fields(&self.flows)))

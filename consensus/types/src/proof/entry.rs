@@ -1,10 +1,9 @@
 //! Proofs of an account, or of a value in an object's state, against a snapshot header.
 //!
-//! A header's state root S is the hash of several *parts*, among them the roots of the account trie
-//! and the object trie. So each proof consists of these parts and a path in one of the tries. The
-//! ledger builds these proofs, and clients verify them.
+//! A header's state root S is the hash of the [`StateParts`], among them the roots of the account
+//! trie and the object trie. So each proof consists of these parts and a path in one of the tries.
 //!
-//! The account trie is a Merkle sum trie. Each leaf's *sum* is the account's balance, so the root's
+//! The account trie is a Merkle sum trie. Each leaf's sum is the account's balance, so the root's
 //! sum is all the money in the shard, its *supply*. The object trie holds no money, so its sums are
 //! 0.
 
@@ -23,8 +22,7 @@ pub const MAX_ACCOUNT_PROOF_BYTES: usize = PARTS_BYTES + 4 + PROOF_BYTES_MAX;
 
 /// A proof of one account, or of its absence.
 ///
-/// Decode untrusted bytes with the limit [`MAX_ACCOUNT_PROOF_BYTES`]. The proof's content means
-/// nothing until [`AccountProof::verify`] has accepted it.
+/// Decode untrusted bytes with the limit [`MAX_ACCOUNT_PROOF_BYTES`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct AccountProof {
     /// The parts that hash to the header's state root.
@@ -142,8 +140,7 @@ pub const MAX_OBJECT_PROOF_BYTES: usize =
 
 /// A proof of one value in an object's state, or of its absence.
 ///
-/// Decode untrusted bytes with the limit [`MAX_OBJECT_PROOF_BYTES`]. The proof's content means
-/// nothing until [`ObjectProof::verify`] has accepted it.
+/// Decode untrusted bytes with the limit [`MAX_OBJECT_PROOF_BYTES`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ObjectProof {
     /// The parts that hash to the header's state root.

@@ -1,10 +1,10 @@
 //! Receipts for the records in a shard's history: credits, the outcomes of operations, and signed
 //! payments.
 //!
-//! The *history* commits to one *transaction trie* per epoch, which has a leaf for each record. For
-//! a credit or an outcome, the leaf's key is the record's hash. For a signed payment, the leaf's
-//! value is the payment's id. Either way the leaf commits to the record's content, so a path to the
-//! leaf proves the whole record.
+//! A shard's *history* commits to one *transaction trie* per epoch, which has a leaf for each
+//! record. For a credit or an outcome, the leaf's key is the record's hash. For a signed payment,
+//! the leaf's value is the payment's id. Either way the leaf commits to the record's content, so a
+//! path to the leaf proves the whole record.
 
 use super::seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 use super::state::StateParts;
@@ -26,7 +26,6 @@ use smt_trie_proof::Key;
 use std::io;
 use std::sync::Arc;
 
-/// The first bytes of a history receipt.
 const LABEL: Label = Label { mark: *b"hist", version: 1 };
 
 /// The value in the leaf of a credit or an outcome. It differs from the leaves of payment slots,
@@ -48,9 +47,8 @@ pub enum Record {
     /// An operation that has run. Tag 1.
     Operation(RanOperation),
     /// A payment from an account of this shard. It is proven by the leaf of its slot, which holds
-    /// the payment's id. An archive, which is the files that keep a shard's old epochs, proves
-    /// payments in this way, because an ordinary receipt needs the payment's batch, and an archive
-    /// keeps no batches. Tag 2.
+    /// the payment's id. An archive proves payments in this way, because an ordinary receipt needs
+    /// the payment's batch, and an archive keeps no batches. Tag 2.
     Payment(SignedPayment),
 }
 
@@ -211,7 +209,8 @@ impl<'a> From<&'a Committee> for Authority<'a> {
 }
 
 impl HistoryReceipt {
-    /// Returns whether `bytes` begin with the mark of a history receipt. Nothing else is checked.
+    /// Returns whether `bytes` begin with the magic bytes of a history receipt. Nothing else is
+    /// checked.
     #[must_use]
     pub fn is_one(bytes: &[u8]) -> bool {
         bytes.starts_with(&LABEL.mark)

@@ -1,9 +1,8 @@
-//! Proofs of how a *slot* (one seq of one payer) was settled, against a snapshot header. A cut
-//! *settles* a slot either by applying a payment or by making the slot void. With such a proof, a
-//! payer learns for certain which payment, if any, has used its seq.
+//! Proofs of how a [`Slot`] was settled, against a snapshot header. With such a proof, a payer
+//! learns for certain which payment, if any, has used its seq.
 //!
-//! A header's state commits to the shard's *history*, which has one entry per epoch. Each entry
-//! commits to that epoch's *transaction trie*, which has a leaf for every slot that the epoch
+//! A header's state commits to the shard's history, which has one entry per epoch. Each entry
+//! commits to that epoch's transaction trie, which has a leaf for every slot that the epoch
 //! settled.
 
 use super::state::{PARTS_BYTES, StateParts};
@@ -72,8 +71,6 @@ impl SlotProof {
         Fate::from_bytes(&value, value.len()).map_err(|_| SlotProofError::Slot)
     }
 
-    /// Verifies the path from the history's `commitment` to the leaf at `key`, and returns the
-    /// leaf's value.
     pub(super) fn leaf(
         &self,
         commitment: &Digest,
@@ -89,7 +86,6 @@ impl SlotProof {
         if !is_its_epoch || hash::hash_of(Domain::History, &proof.root(&entry.0)) != *commitment {
             return Err(SlotProofError::History);
         }
-        // The trie can sum up amounts, but a transaction trie holds no money, so its sum is 0.
         let root = Root { hash: self.transactions.0, sum: 0 };
         let proof = Proof::decode(&self.trie).map_err(|_| SlotProofError::Slot)?;
         let proven = proof.verify(&root, key).map_err(|_| SlotProofError::Slot)?;

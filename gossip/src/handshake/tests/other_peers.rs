@@ -1,7 +1,7 @@
 //! Peers that are no members may send requests, few at a time, and receive nothing else.
 
 use super::*;
-use crate::{OTHER_PEER_REQUESTS_MAX, REQUEST_BYTES_MAX, ReplySlot, RequestError};
+use crate::{OTHER_PEER_REQUESTS_MAX, REQUEST_BYTES_MAX, RequestError, Responder};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 fn ask_only(seed: u8) -> SwarmConfig {
@@ -9,12 +9,12 @@ fn ask_only(seed: u8) -> SwarmConfig {
 }
 
 /// The next request of such a peer; other events are dropped.
-async fn next_request(node: &mut Node) -> (PeerId, Bytes, ReplySlot) {
+async fn next_request(node: &mut Node) -> (PeerId, Bytes, Responder) {
     loop {
-        if let SwarmEvent::OtherRequest { from, origin, body, reply } =
+        if let SwarmEvent::OtherRequest { from, subnet, body, reply } =
             node.events.recv().await.unwrap()
         {
-            assert_eq!(origin, Some([127, 0, 0, 1].into()));
+            assert_eq!(subnet, Some([127, 0, 0, 1].into()));
             return (from, body, reply);
         }
     }

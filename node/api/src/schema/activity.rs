@@ -1,8 +1,7 @@
-//! The RPC types that describe the network's activity in the last few minutes, as a *series* of
-//! fixed time *steps*. Nodes report these figures from memory, without proofs.
+//! The RPC types that describe the network's activity in the last few minutes, as a series of fixed
+//! time steps. Nodes report these figures from memory, without proofs.
 //!
-//! A *closed* network shows an object's state and operations only to its owner, so it leaves out
-//! the figures about objects.
+//! A closed network leaves out the figures about objects.
 
 use super::Readiness;
 use crate::wire::{AddressText, Decimal, Hex32, SafeText, ShardWord};

@@ -1,8 +1,8 @@
 //! The request and reply of `smt_getEpochs`, with which an indexer copies everything that a shard
 //! has decided into its own database.
 //!
-//! The reply consists of *rows*, which are flat records for database tables: one for each payment,
-//! credit, void seq, operation and event. `smt-node archive export` writes the same rows.
+//! The reply has one flat row for each payment, credit, void seq, operation and event. `smt-node
+//! archive export` writes the same rows.
 
 use crate::wire::{AddressText, Decimal, Hex32, HexBytes, SafeText, ShardWord, Uuid};
 use schemars::JsonSchema;

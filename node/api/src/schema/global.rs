@@ -1,9 +1,5 @@
 //! The RPC types for the recursive proofs of the network's state, and for the hand-overs that prove
-//! changes of a committee. Provers use these methods to fetch their inputs and submit proofs, and
-//! light clients use them to fetch proofs.
-//!
-//! A *proof file* is the input of the light client, `smt-node light verify`. A *link* proves that a
-//! shard's state in a later proof file continues its state in an earlier proof file.
+//! changes of a committee.
 
 use crate::wire::{Decimal, HexBytes, ShardWord};
 use schemars::JsonSchema;

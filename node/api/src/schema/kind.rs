@@ -1,5 +1,4 @@
-//! The kind of a network (development, test or real money), as `smt_nodeInfo` reports it. The enum
-//! mirrors `smt_types::NetworkKind`, and defines its JSON form.
+//! The kind of a network (development, test or real money), as `smt_nodeInfo` reports it.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,4 @@
-//! The limits and prices of a network, as `smt_nodeInfo` reports them to clients. Prices are in
-//! *base units*, the smallest unit of money.
+//! The limits and prices of a network, as `smt_nodeInfo` reports them to clients.
 
 use crate::wire::{AddressText, Decimal};
 use schemars::JsonSchema;

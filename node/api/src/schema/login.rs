@@ -1,6 +1,4 @@
-//! Requests and replies for logins and wills. With a *login*, a client proves its key to an
-//! endpoint. A *will* is a signed operation that the node submits when the client's connection
-//! ends.
+//! Requests and replies for [logins](smt_types::login) and [`Will`]s.
 
 use crate::check::Check;
 use crate::wire::HexBytes;

@@ -1,9 +1,6 @@
 //! The requests and replies of the RPC methods for shared objects: submitting operations, calling
 //! getters, and inspecting an object's state and past operations. The field comments appear in the
 //! book's reference.
-//!
-//! A *message* is an asynchronous call of an object's method, which can carry money. The receiver
-//! sends back a *reply*. In this file, an *entry* of an object's state is one key with its value.
 
 use super::gas::Payer;
 use crate::error::RpcError;

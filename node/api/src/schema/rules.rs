@@ -1,9 +1,7 @@
 //! Validates RPC requests beyond what their types express, and supplies the defaults of optional
 //! parameters.
 //!
-//! The server calls `Check::check` on each request after decoding it, and returns a failure's
-//! message to the client as the error `invalid_params`. These checks have nothing to do with a
-//! shard's numbered *rules*.
+//! These checks have nothing to do with a shard's numbered [`Rules`](smt_types::Rules).
 
 use super::{
     self as schema, ENTRIES_LIMIT_MAX, HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, OPERATIONS_LIMIT_MAX,

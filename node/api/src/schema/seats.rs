@@ -1,5 +1,4 @@
-//! The reply of `smt_getSeats`: the *seats* of a shard, which are the positions in its committee,
-//! and the changes that their operators approve.
+//! The reply of `smt_getSeats`: the seats of a shard, and the changes that their operators approve.
 
 use crate::wire::{Decimal, Hex32, ShardWord};
 use schemars::JsonSchema;

@@ -4,21 +4,21 @@ use crate::support::{Shard, busy_lab};
 use smt_archive::balances::Balances;
 use smt_archive::body::Decided;
 use smt_archive::listing::segment_name;
-use smt_archive::span::WINDOW_EPOCHS;
+use smt_archive::span::VOLUME_EPOCHS;
 use smt_archive::{ArchiveError, Flaw, Span};
 use smt_sim::lab::{Lab, pay};
 
 #[test]
-fn a_whole_window_replaces_its_pieces() {
+fn a_whole_volume_replaces_its_pieces() {
     let (mut lab, payer, payee) = Lab::triad();
     lab.submit(0, &pay(&payer, 0, payee.address, 5));
-    lab.live((WINDOW_EPOCHS + 8) * lab.epoch_us, |_| true);
+    lab.live((VOLUME_EPOCHS + 8) * lab.epoch_us, |_| true);
     let shard = Shard::of(&lab);
-    let (archive, window) = (shard.archive(64), Span::window_of(1));
+    let (archive, volume) = (shard.archive(64), Span::volume_of(1));
     assert_eq!(archive.folder.listing().pieces.len(), 5);
-    shard.seal(&archive.folder, window);
+    shard.seal(&archive.folder, volume);
     let listing = archive.folder.listing();
-    assert_eq!((listing.windows.as_slice(), listing.pieces.len()), (&[window][..], 1));
+    assert_eq!((listing.volumes.as_slice(), listing.pieces.len()), (&[volume][..], 1));
     assert!(!archive.folder.rescan().unwrap(), "the listing is what the folder has");
     assert_eq!(
         archive
@@ -60,9 +60,14 @@ fn a_segment_of_a_fork_does_not_join_its_neighbours() {
     let (shard, fork) = (Shard::of(&lab), Shard::of(&fork));
     let archive = shard.empty_archive();
     shard.seal(&archive.folder, Span { first: 1, last: 4 });
-    let head = fork.head(Span { first: 5, last: 6 });
-    let added =
-        archive.folder.add(&head, "a peer", &|_| true, |_| unreachable!(), Decided::check_payers);
+    let preface = fork.preface(Span { first: 5, last: 6 });
+    let added = archive.folder.add(
+        &preface,
+        "a peer",
+        &|_| true,
+        |_| unreachable!(),
+        Decided::check_payers,
+    );
     assert!(matches!(added, Err(ArchiveError::Invalid { flaw: Flaw::Chain(4), .. })));
 }
 

@@ -63,7 +63,7 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
             ),
             ("events", body.outcomes().any(|ran| !ran.events.is_empty())),
             ("gas", postings.iter().any(|posting| posting.reason == Reason::Gas)),
-            ("hand-overs", !segment.head().hand_overs.is_empty()),
+            ("hand-overs", !segment.preface().hand_overs.is_empty()),
         ];
         seen.extend(kinds.into_iter().filter(|(_, is_there)| *is_there).map(|(kind, _)| kind));
         for posting in postings.iter().filter(|posting| posting.amount > 0) {

@@ -3,9 +3,9 @@
 use crate::support::{Shard, busy_lab};
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
-use smt_archive::head::Summary;
+use smt_archive::preface::Summary;
 use smt_archive::statement::Part;
-use smt_archive::{Cut, Flaw, Folder, Head, Span, receipt};
+use smt_archive::{Cut, Flaw, Folder, Preface, Span, receipt};
 use smt_restart::{Choices, Export, Inputs, LastCut};
 use smt_sim::keys::StandInChecker;
 use smt_sim::lab::{Lab, pay};
@@ -39,7 +39,7 @@ fn restart(lab: &Lab, dir: &Path) -> (Ancestor, Folder) {
     let folder = Folder::open(dir, Arc::new(genesis.clone()), Arc::new(trust)).unwrap();
     folder.set_lost_aside().unwrap();
     let (epoch, cut) = (last.header.epoch.0, Cut { header: last.header, parts: last.parts });
-    let head = Head {
+    let preface = Preface {
         span: Span { first: epoch, last: epoch },
         before: Cut { header: last.before.0, parts: last.before.1 },
         history: last.history,
@@ -48,7 +48,7 @@ fn restart(lab: &Lab, dir: &Path) -> (Ancestor, Folder) {
         hand_overs: Bounded::default(),
     };
     let frame_of = |_: &Expected<'_>| Ok(Frame::pack(&last.body));
-    folder.add(&head, "the restart", &|_| true, frame_of, Decided::check_payers).unwrap();
+    folder.add(&preface, "the restart", &|_| true, frame_of, Decided::check_payers).unwrap();
     (old, folder)
 }
 

@@ -2,8 +2,8 @@
 
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
-use smt_archive::span::WINDOW_EPOCHS;
-use smt_archive::{Folder, Head, Span, Trust};
+use smt_archive::span::VOLUME_EPOCHS;
+use smt_archive::{Folder, Preface, Span, Trust};
 use smt_consensus::stored;
 use smt_ledger::history::Body;
 use smt_ledger::objects::built_in;
@@ -56,8 +56,8 @@ impl Shard {
         }
     }
 
-    pub(crate) fn head(&self, span: Span) -> Head {
-        Head::stored(span, &self.store, &self.trust()).unwrap()
+    pub(crate) fn preface(&self, span: Span) -> Preface {
+        Preface::stored(span, &self.store, &self.trust()).unwrap()
     }
 
     pub(crate) fn body(&self, epoch: u64) -> Body {
@@ -75,14 +75,14 @@ impl Shard {
     pub(crate) fn seal(&self, folder: &Folder, span: Span) {
         let frame_of = |expected: &Expected<'_>| Ok(Frame::pack(&self.body(expected.epoch())));
         folder
-            .add(&self.head(span), "the store", &|_| true, frame_of, Decided::check_payers)
+            .add(&self.preface(span), "the store", &|_| true, frame_of, Decided::check_payers)
             .unwrap();
     }
 
     /// An archive of all epochs. `length` is the number of epochs in a file, and must divide a
-    /// window.
+    /// volume.
     pub(crate) fn archive(&self, length: u64) -> Archive {
-        assert!(WINDOW_EPOCHS.is_multiple_of(length));
+        assert!(VOLUME_EPOCHS.is_multiple_of(length));
         let (archive, all) = (self.empty_archive(), self.span());
         for first in all.epochs().step_by(length as usize) {
             self.seal(&archive.folder, Span { first, last: first + length - 1 }.within(all));

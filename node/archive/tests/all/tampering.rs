@@ -6,7 +6,7 @@ use borsh::BorshDeserialize;
 use smt_archive::body::Expected;
 use smt_archive::frame::Frame;
 use smt_archive::listing::segment_name;
-use smt_archive::{ArchiveError, Head, Segment, Span, segment};
+use smt_archive::{ArchiveError, Preface, Segment, Span, segment};
 use smt_ledger::history::{Body, RanEntry};
 use smt_types::codec::to_bytes;
 use smt_types::log::Item;
@@ -15,7 +15,7 @@ use smt_types::{Bounded, Epoch};
 /// Writes segments as a forger would.
 struct Forger {
     shard: Shard,
-    head: Head,
+    preface: Preface,
     bodies: Vec<Body>,
     file: tempfile::NamedTempFile,
 }
@@ -23,14 +23,15 @@ struct Forger {
 impl Forger {
     fn new() -> Forger {
         let shard = Shard::of(&busy_lab());
-        let head = shard.head(shard.span());
+        let preface = shard.preface(shard.span());
         let bodies: Vec<Body> =
-            Expected::all(&head).map(|expected| shard.body(expected.epoch())).collect();
-        assert!(bodies.iter().any(|body| !body.voids.is_empty()) && !head.hand_overs.is_empty());
+            Expected::all(&preface).map(|expected| shard.body(expected.epoch())).collect();
+        assert!(bodies.iter().any(|body| !body.voids.is_empty()) && !preface.hand_overs.is_empty());
         assert!(bodies.iter().any(|body| body.payments.len() > 1 && body.entries.len() > 1));
         assert!(bodies.iter().any(|body| body.credits.len() > 1));
-        let forger = Forger { shard, head, bodies, file: tempfile::NamedTempFile::new().unwrap() };
-        assert!(forger.is_accepted(&forger.head, &forger.bodies));
+        let forger =
+            Forger { shard, preface, bodies, file: tempfile::NamedTempFile::new().unwrap() };
+        assert!(forger.is_accepted(&forger.preface, &forger.bodies));
         forger
     }
 
@@ -46,8 +47,8 @@ impl Forger {
         }
     }
 
-    fn is_accepted(&self, head: &Head, bodies: &[Body]) -> bool {
-        let mut bytes = segment::beginning(head);
+    fn is_accepted(&self, preface: &Preface, bodies: &[Body]) -> bool {
+        let mut bytes = segment::beginning(preface);
         bodies.iter().for_each(|body| bytes.extend(Frame::pack(body).as_bytes()));
         bytes.extend(blake3::hash(&bytes).as_bytes());
         self.verifies(&bytes)
@@ -56,7 +57,7 @@ impl Forger {
     fn refuses_body(&self, index: usize, forged: Body, what: &str) {
         let mut bodies = self.bodies.clone();
         bodies[index] = forged;
-        assert!(!self.is_accepted(&self.head, &bodies), "accepted in body {index}: {what}");
+        assert!(!self.is_accepted(&self.preface, &bodies), "accepted in body {index}: {what}");
     }
 }
 
@@ -112,14 +113,14 @@ fn any_change_to_the_bytes_of_a_file_is_detected() {
 }
 
 #[test]
-fn any_changed_field_of_a_head_is_detected() {
+fn any_changed_field_of_a_preface_is_detected() {
     let shard = Shard::of(&busy_lab());
     let last = shard.span().last;
-    let head = shard.head(Span { first: last - 2, last });
-    assert!(head.verify(&shard.trust()).is_ok() && !head.hand_overs.is_empty());
-    // A shorter span is a true head too, and the name of the file catches it.
-    let accepted = flipped::<Head>(to_bytes(&head))
-        .filter(|(_, forged)| forged.span == head.span && forged.verify(&shard.trust()).is_ok());
+    let preface = shard.preface(Span { first: last - 2, last });
+    assert!(preface.verify(&shard.trust()).is_ok() && !preface.hand_overs.is_empty());
+    // A shorter span is a true preface too, and the name of the file catches it.
+    let accepted = flipped::<Preface>(to_bytes(&preface))
+        .filter(|(_, forged)| forged.span == preface.span && forged.verify(&shard.trust()).is_ok());
     assert_eq!(
         Vec::from_iter(accepted.map(|(offset, _)| offset)),
         [0usize; 0],
@@ -131,7 +132,7 @@ fn any_changed_field_of_a_head_is_detected() {
 fn any_changed_field_of_a_body_is_detected() {
     let forger = Forger::new();
     let trust = forger.shard.trust();
-    for (expected, body) in Expected::all(&forger.head).zip(&forger.bodies) {
+    for (expected, body) in Expected::all(&forger.preface).zip(&forger.bodies) {
         let is_accepted = |forged| {
             expected.verify(forged).and_then(|decided| decided.check_payers(&trust)).is_ok()
         };
@@ -178,16 +179,16 @@ fn dropping_adding_or_reordering_any_record_is_detected() {
 #[test]
 fn dropping_adding_or_reordering_epochs_or_signatures_is_detected() {
     let forger = Forger::new();
-    let Forger { head, bodies, .. } = &forger;
+    let Forger { preface, bodies, .. } = &forger;
     for bodies in rearranged(bodies, &[Body::default()]) {
-        assert!(!forger.is_accepted(head, &bodies));
+        assert!(!forger.is_accepted(preface, &bodies));
     }
     macro_rules! rearrange {
         ($($list:ident),*) => {$(
-            for $list in rearranged(&head.$list, &[]) {
-                let forged = Head { $list: Bounded::truncated($list), ..head.clone() };
+            for $list in rearranged(&preface.$list, &[]) {
+                let forged = Preface { $list: Bounded::truncated($list), ..preface.clone() };
                 // Any quorum certifies a header.
-                let is_a_quorum = forged.signatures.len() == 2 && head.signatures.len() == 3;
+                let is_a_quorum = forged.signatures.len() == 2 && preface.signatures.len() == 3;
                 assert!(is_a_quorum || forged.verify(&forger.shard.trust()).is_err(), stringify!($list));
             }
         )*};
@@ -207,7 +208,7 @@ fn a_segment_of_another_shard_is_refused() {
         },
     );
     for first in [1, 3] {
-        assert!(other.head(Span { first, last: 4 }).verify(&own.trust()).is_err());
+        assert!(other.preface(Span { first, last: 4 }).verify(&own.trust()).is_err());
     }
 }
 
@@ -216,19 +217,19 @@ fn a_small_file_cannot_inflate_to_a_huge_value() {
     // Each record is as long as an account in a checkpoint. Anybody can open accounts at
     // consecutive addresses, so honest records can compress well too.
     let consecutive = (0..20_000).map(|at| [0, 0, 0, 0, 0, 0, 0, at, 1, 0, 0, 0]).collect();
-    let read = |file: Vec<u8>| Frame::read_file::<Vec<[u32; 12]>>(&mut file.as_slice(), b"mark");
+    let read = |file: Vec<u8>| Frame::read_file::<Vec<[u32; 12]>>(&mut file.as_slice(), b"magic");
     for records in [vec![[0u32; 12]; 20_000], consecutive] {
-        let mut compressed = [b"mark".as_slice(), Frame::pack(&records).as_bytes()].concat();
+        let mut compressed = [b"magic".as_slice(), Frame::pack(&records).as_bytes()].concat();
         compressed.extend(blake3::hash(&compressed).as_bytes());
         assert!(read(compressed).is_err());
-        assert!(read(Frame::file_of(b"mark", &records)).unwrap() == records);
+        assert!(read(Frame::file_of(b"magic", &records)).unwrap() == records);
     }
 }
 
 #[test]
 fn a_body_with_longer_lists_than_its_header_allows_is_not_even_decoded() {
     let forger = Forger::new();
-    let (expected, body) = Expected::all(&forger.head)
+    let (expected, body) = Expected::all(&forger.preface)
         .zip(&forger.bodies)
         .find(|(_, body)| !body.payments.is_empty() && !body.entries.is_empty())
         .unwrap();
@@ -252,7 +253,7 @@ fn a_body_with_longer_lists_than_its_header_allows_is_not_even_decoded() {
 #[test]
 fn forged_entries_are_refused_before_the_whole_body_is_in_memory() {
     let forger = Forger::new();
-    let epochs = || Expected::all(&forger.head).zip(&forger.bodies);
+    let epochs = || Expected::all(&forger.preface).zip(&forger.bodies);
     assert!(epochs().all(|(expected, body)| expected.screen(&Frame::pack(body)).is_ok()));
     let (expected, body) = epochs().find(|(_, body)| body.outcomes().next().is_some()).unwrap();
     let at = body.entries.iter().position(|entry| !entry.outcomes.is_empty()).unwrap();

@@ -9,7 +9,7 @@ use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
 use smt_archive::listing::{checkpoint_name, segment_name};
 use smt_archive::statement::Part;
-use smt_archive::{ArchiveError, Folder, Head, Segment, Span, Trust, rows};
+use smt_archive::{ArchiveError, Folder, Preface, Segment, Span, Trust, rows};
 use smt_ledger::history::{Body, postings};
 use smt_types::{Address, Canonical as _, Epoch};
 use std::sync::{Arc, OnceLock};
@@ -21,9 +21,9 @@ fn trust() -> Trust {
     Trust::new(&shape().network, state().node.shard).unwrap().with_checker(CHECKER)
 }
 
-fn head() -> &'static Head {
-    static HEAD: OnceLock<Head> = OnceLock::new();
-    HEAD.get_or_init(|| Head::stored(SPAN, &state().store, &trust()).unwrap())
+fn preface() -> &'static Preface {
+    static PREFACE: OnceLock<Preface> = OnceLock::new();
+    PREFACE.get_or_init(|| Preface::stored(SPAN, &state().store, &trust()).unwrap())
 }
 
 fn body(epoch: u64) -> Body {
@@ -36,7 +36,7 @@ pub(crate) fn seed(target: &str) -> Vec<u8> {
     let folder =
         Folder::open(dir.path(), Arc::new(shape().genesis.clone()), Arc::new(trust())).unwrap();
     let frame_of = |expected: &Expected<'_>| Ok(Frame::pack(&body(expected.epoch())));
-    folder.add(head(), "the store", &|_| true, frame_of, Decided::check_payers).unwrap();
+    folder.add(preface(), "the store", &|_| true, frame_of, Decided::check_payers).unwrap();
     Balances::at(&folder, SPAN.last, &|_| true).unwrap().save(&folder).unwrap();
     match target {
         "segment" => std::fs::read(folder.path(&segment_name(SPAN))).unwrap(),
@@ -50,7 +50,7 @@ pub(crate) fn seed(target: &str) -> Vec<u8> {
                 .unwrap();
             (payee.address, Part::make(&folder, payee.address, SPAN, &|_| true).unwrap()).to_bytes()
         }
-        _ => (head().clone(), Vec::from_iter(SPAN.epochs().map(body))).to_bytes(),
+        _ => (preface().clone(), Vec::from_iter(SPAN.epochs().map(body))).to_bytes(),
     }
 }
 
@@ -63,14 +63,14 @@ pub(crate) fn segment(bytes: &[u8]) -> Answer {
     }
 }
 
-/// A faulty committee can certify anything, so heads and bodies are also used without being
+/// A faulty committee can certify anything, so prefaces and bodies are also used without being
 /// verified.
 pub(crate) fn content(bytes: &[u8]) -> Answer {
-    let ((head, bodies), trust) = (exact::<(Head, Vec<Body>)>(bytes, usize::MAX)?, trust());
-    if let Some(part) = head.slice(Span { first: 2, last: 5 }) {
-        drop(part.join(head.clone()));
+    let ((preface, bodies), trust) = (exact::<(Preface, Vec<Body>)>(bytes, usize::MAX)?, trust());
+    if let Some(part) = preface.slice(Span { first: 2, last: 5 }) {
+        drop(part.join(preface.clone()));
     }
-    for (summary, body) in head.summaries.iter().zip(bodies.clone()) {
+    for (summary, body) in preface.summaries.iter().zip(bodies.clone()) {
         let Some(transactions) = body.transactions(summary.cut.header.epoch) else { continue };
         let decided = Decided { cut: summary.cut.clone(), body, transactions };
         rows::rows(&decided, &shape().genesis, 0).for_each(drop);
@@ -78,9 +78,9 @@ pub(crate) fn content(bytes: &[u8]) -> Answer {
             smt_replica::history::archived(&decided, &posting.account);
         }
     }
-    head.verify(&trust).map_err(text)?;
-    for (epoch, found) in head.span.epochs().zip(bodies) {
-        let decided = Expected::of(&head, epoch).unwrap().verify(found).map_err(text)?;
+    preface.verify(&trust).map_err(text)?;
+    for (epoch, found) in preface.span.epochs().zip(bodies) {
+        let decided = Expected::of(&preface, epoch).unwrap().verify(found).map_err(text)?;
         decided.check_payers(&trust).map_err(text)?;
         assert!(decided.body == body(epoch), "another body of epoch {epoch} is accepted");
     }
@@ -88,7 +88,7 @@ pub(crate) fn content(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn checkpoint(mut bytes: &[u8]) -> Answer {
-    let read = Balances::read(&mut bytes, head().cut(SPAN.last).unwrap().clone());
+    let read = Balances::read(&mut bytes, preface().cut(SPAN.last).unwrap().clone());
     read.map(|balances| format!("{} accounts", balances.accounts().len())).map_err(text)
 }
 

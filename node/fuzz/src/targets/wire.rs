@@ -138,8 +138,8 @@ pub(crate) fn sync_answer(bytes: &[u8]) -> Answer {
     let answer = sync::Answer::decode(bytes).map_err(text)?;
     assert!(answer.to_bytes() == bytes, "one answer has two byte forms");
     let committee = shape().network.committee(shape().shards[0]).unwrap();
-    if let sync::Answer::Head(head) = &answer {
-        head.verify(&smt_types::Succession::new(committee.clone()), &CHECKER).map_err(text)?;
+    if let sync::Answer::Manifest(manifest) = &answer {
+        manifest.verify(&smt_types::Succession::new(committee.clone()), &CHECKER).map_err(text)?;
     }
     Ok(variant(&answer))
 }
@@ -157,9 +157,9 @@ pub(crate) fn forwarded(bytes: &[u8]) -> Answer {
 }
 
 pub(crate) fn chunk(bytes: &[u8]) -> Answer {
-    let State { head, chunks, .. } = state();
+    let State { manifest, chunks, .. } = state();
     let (mut assembly, chunk) =
-        (Assembly::new(head.clone()), exact::<StateChunk>(bytes, MAX_CHUNK_BYTES)?);
+        (Assembly::new(manifest.clone()), exact::<StateChunk>(bytes, MAX_CHUNK_BYTES)?);
     assembly.take(&chunk).map_err(text)?;
     for other in chunks.iter().filter(|other| other.tree != chunk.tree) {
         assembly.take(other).map_err(text)?;

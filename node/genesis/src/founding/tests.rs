@@ -85,10 +85,13 @@ fn the_network_follows_from_the_content_of_the_files_alone() {
     );
     assert!(genesis.limits.prices.is_some());
     book.check(genesis).unwrap();
-    let holders: Vec<&str> =
-        book.holders.values().map(|holder| holder.keys.trim_end_matches(".key")).collect();
+    let assignments: Vec<&str> = book
+        .assignments
+        .values()
+        .map(|assignment| assignment.keys.trim_end_matches(".key"))
+        .collect();
     assert_eq!(
-        holders,
+        assignments,
         ["ada-1", "bob-1", "eve-1", "ada-2", "bob-2", "eve-2", "ada-3", "bob-3", "eve-3"]
     );
     assert_eq!(genesis.committees[1][2], ReplicaSecrets::new(&seeds(31)).public());
@@ -269,7 +272,7 @@ fn an_operator_without_a_seat_is_refused_unless_committees_are_mixed() {
         folder.write("joe", &operator("joe", &[40, 41, 42].map(seeds)[..count]));
         folder.refuses(&four, &[why]);
         let book = folder.build(&format!("{four}mixed_committees = true")).unwrap().book;
-        assert!(seating::is_mixed(book.holders.iter().map(|(node, it)| (*node, &it.operator))));
+        assert!(seating::is_mixed(book.assignments.iter().map(|(node, it)| (*node, &it.operator))));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Opens what a node's archive has of the networks that its own continues.
 //!
-//! The old nodes could not write their shard's *last epoch*, because the restart makes it. So a new
+//! The old nodes could not write their shard's last epoch, because the restart makes it. So a new
 //! node adds it from the files beside its genesis, or else fetches it like any missing epoch.
 
 use crate::handle::ReplicaHandle;
@@ -8,9 +8,9 @@ use crate::past::Past;
 use smt_archive::balances::Balances;
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
-use smt_archive::head::Summary;
 use smt_archive::listing::segment_name;
-use smt_archive::{ArchiveError, ArchivedNetwork, Cut, Folder, Head, Span};
+use smt_archive::preface::Summary;
+use smt_archive::{ArchiveError, ArchivedNetwork, Cut, Folder, Preface, Span};
 use smt_genesis::restart::{PREDECESSOR_FILE, last_epoch_path, read_last_epoch};
 use smt_store::Store;
 use smt_types::{Bounded, ShardAddress};
@@ -86,7 +86,7 @@ fn add_last_epoch(folder: &Folder, path: &Path) -> Result<(), ArchiveError> {
     let last = read_last_epoch(path).map_err(io::Error::other).map_err(ArchiveError::file(path))?;
     let (epoch, (header, parts)) = (last.header.epoch.0, last.before);
     let cut = Cut { header: last.header, parts: last.parts };
-    let head = Head {
+    let preface = Preface {
         span: Span { first: epoch, last: epoch },
         before: Cut { header, parts },
         history: last.history,
@@ -95,13 +95,13 @@ fn add_last_epoch(folder: &Folder, path: &Path) -> Result<(), ArchiveError> {
         hand_overs: Bounded::default(),
     };
     // After a fork, the archive may have the side that was abandoned.
-    let base = head.before.epoch();
-    if folder.cut(base).is_ok_and(|cut| cut != head.before)
+    let base = preface.before.epoch();
+    if folder.cut(base).is_ok_and(|cut| cut != preface.before)
         && let Some(span) = folder.listing().segment_of(base)
     {
         folder.set_aside(&segment_name(span))?;
     }
     let (origin, frame) =
         (path.display().to_string(), |_: &Expected<'_>| Ok(Frame::pack(&last.body)));
-    folder.add(&head, &origin, &|_| true, frame, Decided::check_payers)
+    folder.add(&preface, &origin, &|_| true, frame, Decided::check_payers)
 }

@@ -1,9 +1,8 @@
-//! The background task that fills *gaps* in a node's history: ranges of epochs that neither its
-//! store nor its archive has, for example because the node skipped them in a state sync.
+//! The background task that fills gaps in a node's history: ranges of epochs that neither its store
+//! nor its archive has, for example because the node skipped them in a state sync.
 //!
-//! The archive is a folder of immutable files called *segments*, each with a range of epochs. The
-//! task downloads the missing segments from peers, or from *mirrors*, which are web servers with a
-//! copy of the archive.
+//! The task downloads the missing [segments](smt_archive::segment::Segment) from peers or from
+//! [mirrors](Mirror).
 //!
 //! The task works backwards from the end of the newest gap. That way, each downloaded segment ends
 //! at a header that this node already knows, and can be verified against that header.
@@ -14,7 +13,7 @@ use crate::past::{Continuation, PART_BYTES, Past};
 use crate::peers::PeerBook;
 use crate::sync::{Answer, Ask};
 use smt_archive::web::Mirror;
-use smt_archive::{ArchiveError, Flaw, Folder, Head, Span};
+use smt_archive::{ArchiveError, Flaw, Folder, Preface, Span};
 use smt_base::output::chain;
 use smt_gossip::{PeerId, SwarmHandle};
 use smt_types::message::NodeId;
@@ -25,13 +24,10 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use tracing::{debug, info, warn};
 
-/// The interval between checks for gaps. It is also the initial wait before a retry, which doubles
-/// while no source can fill any gap.
+/// The interval between checks for gaps.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The maximum wait before a retry.
 const PAUSE_MAX: Duration = Duration::from_secs(64);
 
-/// A gap is reported in the log when the doubling wait between retries reaches this value.
 const PAUSE_OF_WARNING: Duration = Duration::from_secs(16);
 
 /// The time limit for a peer's answer. It allows for waiting, because a peer serves one follower at
@@ -42,10 +38,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 /// tried.
 const SLOW: Duration = Duration::from_secs(30);
 
-/// The time between two reports of progress in the log.
 const REPORT: Duration = Duration::from_secs(60);
 
-/// Where segments come from.
 #[derive(Clone)]
 enum Source {
     Peer(NodeId, PeerId),
@@ -53,7 +47,6 @@ enum Source {
 }
 
 impl Source {
-    /// Returns the name by which log messages and `Attempts` identify the source.
     fn name(&self) -> String {
         match self {
             Source::Peer(node, _) => format!("replica {node}"),
@@ -66,24 +59,18 @@ impl Source {
 /// was left running in the background.
 type Attempts = BTreeMap<String, (Duration, Option<Copying>)>;
 
-/// A download, which returns the epochs that it has added.
 type Copying = JoinHandle<Result<Span, ArchiveError>>;
 
-/// The task that fills gaps.
 pub(super) struct Filler {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) peer_book: Arc<PeerBook>,
-    /// The running network or an ancestor, and its folder.
     pub(super) past: Arc<Past>,
     pub(super) folder: Arc<Folder>,
     pub(super) mirrors: Vec<Mirror>,
-    /// The free disk space below which the replica pauses, in MiB.
     pub(super) disk_reserve_mib: u32,
 }
 
 impl Filler {
-    /// Checks for gaps and fills them one segment at a time, until the task is aborted. Backs off
-    /// exponentially while attempts on the same gaps keep failing.
     pub(super) async fn run(self) {
         let (node, mut pause, mut failed) = (self.handle.node(), PAUSE, None);
         let (mut reported, mut retry, mut attempts) =
@@ -193,7 +180,6 @@ impl Filler {
         }
     }
 
-    /// Starts downloading the newest segment of `gap` that `source` has.
     fn fetch(&self, gap: Span, source: Source) -> Copying {
         // Hold the replica only weakly, because a download may block for a long time and must not
         // keep a stopped node's store open.
@@ -202,13 +188,11 @@ impl Filler {
         let (past, wanted) = (Arc::downgrade(&self.past), gap.shifted(self.past.offset));
         let copy = move || {
             let should_continue = |_| handle.upgrade().is_some_and(|handle| handle.is_running());
-            // The copy calls this with the segment's *head*, which lists its headers. Accept only a
-            // segment that overlaps the gap and ends on our chain of headers.
-            let accept = |head: &Head| match past.upgrade() {
-                Some(past) if head.span.within(gap).count() > 0 => {
-                    check_anchor(&past, &folder, head)
+            let accept = |preface: &Preface| match past.upgrade() {
+                Some(past) if preface.span.within(gap).count() > 0 => {
+                    check_anchor(&past, &folder, preface)
                 }
-                _ => Err(Flaw::OtherSpan(head.span)),
+                _ => Err(Flaw::OtherSpan(preface.span)),
             };
             match source {
                 Source::Peer(node, peer) => {
@@ -226,8 +210,6 @@ impl Filler {
                     )
                 }
                 Source::Web(mirror) => {
-                    // In the mirror's list of files, find the segment with the newest epoch of the
-                    // gap that the mirror has.
                     let listing = mirror.listing(folder.trust().shard())?.unwrap_or_default();
                     let newest = gap
                         .among(&listing.epochs())
@@ -246,15 +228,13 @@ impl Filler {
     }
 }
 
-/// Verifies that a downloaded segment ends on this node's own chain of headers. `head` is the
-/// beginning of the segment, which lists its headers. If the node knows no header for the segment's
-/// last epoch, the segment must be signed by the current committee, because a former committee's
-/// keys may have leaked.
-fn check_anchor(past: &Past, folder: &Folder, head: &Head) -> Result<(), Flaw> {
-    // `head.before` is the cut just before the segment's first epoch.
-    let (last, opening) = (head.span.last, head.before.epoch());
+/// Verifies that a downloaded segment ends on this node's own chain of headers. If the node knows
+/// no header for the segment's last epoch, the segment must be signed by the current committee,
+/// because a former committee's keys may have leaked.
+fn check_anchor(past: &Past, folder: &Folder, preface: &Preface) -> Result<(), Flaw> {
+    let (last, opening) = (preface.span.last, preface.before.epoch());
     match past.digest_of(last) {
-        Some(known) if head.cut(last).map(|cut| cut.header.digest()) != Some(known) => {
+        Some(known) if preface.cut(last).map(|cut| cut.header.digest()) != Some(known) => {
             Err(Flaw::OtherChain(last))
         }
         Some(_) => {
@@ -263,7 +243,7 @@ fn check_anchor(past: &Past, folder: &Folder, head: &Head) -> Result<(), Flaw> {
             // it.
             if folder
                 .segment_of(opening)
-                .is_ok_and(|older| older.head().cut(opening) != Some(&head.before))
+                .is_ok_and(|older| older.preface().cut(opening) != Some(&preface.before))
             {
                 past.discard(opening, &folder.invalid()(Flaw::OtherChain(opening)));
             }
@@ -274,7 +254,7 @@ fn check_anchor(past: &Past, folder: &Folder, head: &Head) -> Result<(), Flaw> {
         // to be indexed. In that case `Folder::add` verifies that this segment leads to the next
         // one.
         None if folder.cut(last).is_err()
-            && folder.trust().has_closed(&head.certified().header) =>
+            && folder.trust().has_closed(&preface.certified().header) =>
         {
             Err(Flaw::Unanchored(last))
         }
@@ -282,20 +262,17 @@ fn check_anchor(past: &Past, folder: &Folder, head: &Head) -> Result<(), Flaw> {
     }
 }
 
-/// A blocking reader that fetches a segment from a peer, one part at a time.
 struct Download {
     swarm: SwarmHandle,
     peer: PeerId,
-    /// The most recently received part, with the position up to which it has been read.
     part: Cursor<Vec<u8>>,
     /// The running numbers and the offset to request next, or `None` after the last part.
     next: Option<(Span, Option<u64>)>,
 }
 
 impl Download {
-    /// Requests one part from the peer, and blocks until it arrives. Without an `offset`, the peer
-    /// starts a segment with the newest epochs of `span` that it has. Returns the part's bytes and,
-    /// if more parts follow, the span and offset to request next.
+    /// Requests one part, and returns its bytes and where to continue. Without an `offset`, the
+    /// peer starts a segment with the newest epochs of `span` that it has.
     fn request(
         &self,
         span: Span,
@@ -317,7 +294,6 @@ impl Download {
             Ok(Answer::Segment(bytes, rest)) if rest.is_none() || bytes.len() >= PART_BYTES => {
                 Ok((bytes, rest))
             }
-            // The peer does not have these epochs.
             Ok(Answer::Gone) => Err(io::ErrorKind::NotFound.into()),
             _ => Err(io::Error::other("the answer is no part of a segment")),
         }
@@ -325,7 +301,6 @@ impl Download {
 }
 
 impl Read for Download {
-    /// Reads from the current part, and requests the next part once that one is used up.
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         loop {
             let count = self.part.read(buffer)?;

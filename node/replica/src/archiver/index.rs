@@ -1,13 +1,9 @@
-//! Maintains the index by which queries find an account, payment or operation in the archive. The
-//! archive is a folder of immutable files called *segments*, each with a range of past epochs. The
-//! task that writes segments calls `advance` regularly.
+//! Maintains the index by which queries find an account, payment or operation in the archive.
 //!
-//! The index consists of *rows*, which are keys in the node's RocksDB store. Each row records that
-//! a *tag*, a short hash of an address or id, occurs in an epoch. One more record, `Indexed`, lists
-//! the *runs* (contiguous ranges) of epochs that are fully indexed, and the oldest epoch that can
-//! have rows.
+//! Each row of the index records that a [`Tag`](lineage::Tag) occurs in an epoch, and [`Indexed`]
+//! lists the epochs that are fully indexed.
 //!
-//! A segment is indexed only once it is known to end on this node's own chain of headers. Valid
+//! A [`Segment`] is indexed only once it is known to end on this node's own chain of headers. Valid
 //! signatures do not prove that, because a test network may have started over from the same
 //! genesis, and retired keys may have leaked.
 //!
@@ -27,14 +23,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tracing::error;
 
-/// The number of rows that are sorted and written together.
 const ROWS_AT_ONCE: usize = 1 << 18;
 
-/// The shortest and the longest pause between two searches for new segments of the ancestors.
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// Indexes the ancestors' segments, newest first, until the task is aborted or the replica stops.
 pub(super) async fn run_for_ancestors(handle: Arc<ReplicaHandle>) {
     loop {
         let (own, began) = (handle.clone(), Instant::now());
@@ -65,9 +58,8 @@ pub(super) async fn run_for_ancestors(handle: Arc<ReplicaHandle>) {
     }
 }
 
-/// Indexes the newest segment that has no rows yet. If there is none, deletes the rows of segments
-/// that have been pruned from the archive. Returns `true` if it worked on a segment, in which case
-/// the caller should call it again at once.
+/// Indexes the newest segment that has no rows yet, or else deletes the rows of pruned segments.
+/// Returns `true` if it worked on a segment, in which case the caller should call it again at once.
 pub(super) fn advance(
     handle: &ReplicaHandle,
     past: &Past,
@@ -87,7 +79,7 @@ pub(super) fn advance(
     if let Some(unindexed) = candidates.into_iter().rfind(|run| past.digest_of(run.last).is_some())
     {
         let index = |segment: &Segment| {
-            index(handle, past, folder, segment, unindexed.within(segment.head().span))
+            index(handle, past, folder, segment, unindexed.within(segment.preface().span))
         };
         match past.in_segment(unindexed.last, index) {
             Ok(span) => {
@@ -140,15 +132,13 @@ fn index(
     segment: &Segment,
     span: Span,
 ) -> Result<Span, ArchiveError> {
-    // The segment must have the same header for the last epoch as this node's own chain.
-    let last = segment.head().cut(span.last).map(|cut| cut.header.digest());
+    let last = segment.preface().cut(span.last).map(|cut| cut.header.digest());
     if past.digest_of(span.last) != last {
-        let path = folder.path(&segment_name(segment.head().span));
+        let path = folder.path(&segment_name(segment.preface().span));
         return Err(ArchiveError::invalid(path.display())(Flaw::OtherChain(span.last)));
     }
     let mut rows = Vec::new();
     for epoch in span.epochs() {
-        // Reading an epoch verifies it against its header.
         let tags = lineage::tags(&segment.read(epoch)?, folder.trust().fee, handle.node().shard);
         rows.extend(tags.into_iter().map(|tag| (tag, epoch.saturating_add(past.offset))));
         if rows.len() >= ROWS_AT_ONCE || epoch == span.last {
@@ -166,8 +156,6 @@ fn index(
     Ok(span)
 }
 
-/// Applies `writes` to the store in several parts, so not atomically. Fails with `Interrupted` if
-/// the node stops before all parts are written.
 fn commit(
     handle: &ReplicaHandle,
     writes: impl IntoIterator<Item = Write>,

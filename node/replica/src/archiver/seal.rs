@@ -1,14 +1,10 @@
-//! The background task that *seals* epochs: it copies them from the node's RocksDB store into the
-//! archive, so that the store can prune them. The archive is a folder of immutable files called
-//! *segments*.
+//! The background task that [seals](super) epochs, so that the store can prune them, and that
+//! writes [checkpoints](smt_archive::balances).
 //!
-//! The archive is divided into *windows* of 256 epochs, with one segment per complete window. The
-//! epochs of an unfinished window can go into small segments called *pieces*, so that the archive
-//! is only seconds behind the shard. When the window is complete, its pieces are merged.
-//!
-//! The task also writes *checkpoints*: files with all accounts at one epoch. Readers of the archive
-//! compute later balances by applying the following epochs to a checkpoint. That is impossible
-//! across a *gap*, a range of epochs that this node has missed.
+//! The archive has one segment for each complete [volume](smt_archive::span::VOLUME_EPOCHS). The
+//! epochs of an unfinished volume can go into small
+//! [pieces](smt_archive::listing::Listing::pieces), so that the archive is only seconds behind the
+//! shard. When the volume is complete, its pieces are merged.
 
 use super::index;
 use crate::handle::ReplicaHandle;
@@ -27,28 +23,23 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tracing::{error, warn};
 
-/// The time between two passes of the task.
 const PASS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The time between two pieces.
 const PIECE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The pause after an error, because an immediate retry would most likely fail too.
 const AFTER_ERROR: Duration = Duration::from_secs(15);
 
-/// The time between two checkpoints.
 const MONTH: Duration = Duration::from_secs(30 * 86_400);
 
 /// How long the task waits for a gap to be fetched from peers. After that it writes a new
 /// checkpoint, so that balances after the gap can be computed.
 const GAP_PATIENCE: Duration = Duration::from_secs(30);
 
-/// The maximum time that a stopping node spends on sealing its last epochs.
 const SHUTDOWN_SEAL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns the first epoch that the store must not prune, because the epochs after it are not all
-/// sealed and indexed yet. Returns `None` if there is no archive. `past` gives access to the epochs
-/// in both the store and the archive.
+/// sealed and indexed yet. Returns `None` if there is no archive.
 #[must_use]
 pub fn first_needed(past: &Past) -> Option<Epoch> {
     // `start` is the first epoch that the archive keeps, and `searchable` has the epochs that are
@@ -79,9 +70,9 @@ pub fn overdue_epochs(handle: &ReplicaHandle) -> Option<u64> {
 }
 
 /// Returns the last epoch that every archive seals once the cut `decided` is the newest. The store
-/// keeps `WHOLE_EPOCHS` epochs in full, and each window is sealed when it is half that old.
+/// keeps `WHOLE_EPOCHS` epochs in full, and each volume is sealed when it is half that old.
 fn last_aged(decided: u64) -> u64 {
-    Span::window_of(decided.saturating_sub(WHOLE_EPOCHS / 2)).first.saturating_sub(1)
+    Span::volume_of(decided.saturating_sub(WHOLE_EPOCHS / 2)).first.saturating_sub(1)
 }
 
 /// Seals the last epochs during a node's shutdown, so that its archive is as complete as its store.
@@ -104,8 +95,6 @@ pub fn seal_all(past: &Past, should_continue: ShouldContinue<'_>) -> Result<(), 
     past.folder.as_ref().map_or(Ok(()), |folder| seal(past, folder, u64::MAX, should_continue))
 }
 
-/// Seals the store's unsealed epochs up to `due`, and merges the pieces of complete windows, oldest
-/// window first.
 fn seal(
     past: &Past,
     folder: &Folder,
@@ -118,17 +107,15 @@ fn seal(
     let (files, wanted) = (listing.epochs(), Span { last: due, ..listing.extent() });
     let unsealed =
         union(wanted.among(&past.in_store()).into_iter().flat_map(|run| run.without(&files)));
-    let touched = unsealed.iter().flat_map(|run| run.clone().map(Span::window_of));
-    let windows: BTreeSet<Span> =
-        touched.chain(listing.pieces.iter().map(|piece| Span::window_of(piece.first))).collect();
+    let touched = unsealed.iter().flat_map(|run| run.clone().map(Span::volume_of));
+    let volumes: BTreeSet<Span> =
+        touched.chain(listing.pieces.iter().map(|piece| Span::volume_of(piece.first))).collect();
     let available = &files | &unsealed;
-    for window in windows {
-        // If every epoch of the window is available, write the window as one segment. Otherwise
-        // write only its unsealed epochs, as pieces.
-        let spans = if window.without(&available).is_empty() {
-            vec![window]
+    for volume in volumes {
+        let spans = if volume.without(&available).is_empty() {
+            vec![volume]
         } else {
-            window.among(&unsealed)
+            volume.among(&unsealed)
         };
         spans.into_iter().try_for_each(|span| write(past, folder, span, should_continue))?;
     }
@@ -146,21 +133,19 @@ fn write(
     if !should_continue(span.first) {
         return Err(ArchiveError::Interrupted);
     }
-    // A segment consists of a *head* with the epochs' headers, and of *frames*, which hold each
-    // epoch's compressed transactions. `Flaw::Body` below names an epoch whose frame is invalid.
     let frame_of = |epoch| past.frame(epoch)?.ok_or(ArchiveError::missing(epoch));
     // The last argument skips the check of the payers' signatures, because this node verified them
     // before it stored the payments.
-    let add = |head| {
+    let add = |preface| {
         folder.add(
-            &head,
+            &preface,
             &format!("this node's copy of {span}"),
             should_continue,
             |expected| frame_of(expected.epoch()),
             |_, _| Ok(()),
         )
     };
-    let written = past.head(span).and_then(add);
+    let written = past.preface(span).and_then(add);
     match &written {
         Err(damage @ ArchiveError::Invalid { flaw: Flaw::Body(epoch), .. }) => {
             past.discard(*epoch, damage)
@@ -171,14 +156,11 @@ fn write(
     Ok(())
 }
 
-/// The task that seals epochs, and indexes the segments for queries.
 pub(super) struct Sealer {
     handle: Arc<ReplicaHandle>,
     folder: Arc<Folder>,
-    /// Whether to seal new epochs every few seconds, instead of waiting until they are old.
     is_prompt: bool,
     next_piece: Instant,
-    /// When to list the folder again, to notice changes by other processes.
     next_scan: Instant,
     /// When a gap after the newest checkpoint was first noticed.
     gap_since: Option<Instant>,
@@ -196,8 +178,6 @@ impl Sealer {
         }
     }
 
-    /// Runs one pass after another, until the task is aborted or the replica stops. Errors are
-    /// logged and retried after a pause.
     pub(super) async fn run(mut self) {
         loop {
             // Run the pass on a blocking thread, so that this task can be aborted without waiting
@@ -223,7 +203,6 @@ impl Sealer {
         }
     }
 
-    /// Rescans the folder if that is due, indexes one segment, and seals the epochs that are due.
     /// Does nothing while the replica is paused for lack of disk space. Returns whether the next
     /// pass should start at once, because more segments may need indexing.
     fn pass(&mut self) -> Result<bool, ArchiveError> {
@@ -233,8 +212,6 @@ impl Sealer {
             return Ok(false);
         }
         if began >= self.next_scan {
-            // Delete the temporary files of crashed processes. If the list of files has changed,
-            // write it to the folder's `index.json`.
             self.folder.sweep()?;
             if self.folder.rescan()? {
                 self.folder.publish()?;
@@ -270,12 +247,9 @@ impl Sealer {
         before_gap.max(last_aged(self.handle.status().epoch))
     }
 
-    /// Writes a checkpoint of the accounts at the last sealed epoch, once a month and after a
-    /// lasting gap.
     fn write_checkpoint(&mut self) -> Result<(), ArchiveError> {
         let listing = self.folder.listing();
-        // These are the epochs after the newest checkpoint, up to the last sealed one. `require`
-        // below fails if the archive has a gap among them.
+        // These are the epochs after the newest checkpoint, up to the last sealed one.
         let since = Span {
             first: listing.checkpoints.last().map_or(1, |epoch| epoch.saturating_add(1)),
             ..listing.extent()

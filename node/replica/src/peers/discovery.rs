@@ -1,15 +1,13 @@
-//! Finds the other replicas. Each replica signs an *address record* with its peer id and addresses.
-//! This task requests such records from connected replicas, and tells the swarm to dial the
-//! addresses of this node's partners.
+//! Finds the other replicas. This task requests [address records](super::record::AddressRecord)
+//! from connected replicas, and tells the swarm to dial the addresses of this node's partners.
 //!
 //! A node does not need the records of the whole network. It requests those of its district and of
 //! its partners' shards, and it asks each connected replica about that replica's own shard.
 //! [`super::visits`] finds all other records when they are needed.
 //!
 //! Records are sent only on request. A node that is new or has moved first connects to its
-//! *bootnodes*, which are ordinary replicas whose addresses the operator has configured. It then
-//! connects to each partner that it learns of. All these replicas request records from the node in
-//! turn, and that is how the node's own record spreads.
+//! [bootnodes](Discovery::bootnodes). It then connects to each partner that it learns of. All these
+//! replicas request records from the node in turn, and that is how the node's own record spreads.
 //!
 //! | when | who is asked |
 //! | --- | --- |
@@ -20,10 +18,9 @@
 //! A partner is *missing* if it is not connected and no new record of it has arrived since this
 //! node started. A record from before the start does not count, because it could be out of date.
 //!
-//! [`super::schedule`] decides when to send a request, and [`super::claims`] decides where to dial.
-//! This module carries out their decisions.
+//! `schedule` decides when to send a request, and `advertised` decides where to dial.
 
-use super::claims::{self, Claim};
+use super::advertised::{self, Advertisement};
 use super::names::Names;
 use super::record::{RECORD_BYTES_MAX, RecordError};
 use super::records::{PAGE_MAX, Records};
@@ -43,7 +40,6 @@ use tokio::sync::broadcast::{Receiver, error::RecvError};
 use tokio::task::{JoinHandle, JoinSet};
 use tracing::{debug, info, warn};
 
-/// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum number of pages of records fetched for one triangle. It is enough for a district of 27
@@ -98,11 +94,12 @@ pub struct Discovery {
     /// The replicas to stay connected to.
     pub partners: BTreeSet<NodeId>,
     /// The configured peers, which are dialled regardless of records: the bootnodes, and peers from
-    /// the address book, the file that lists the replicas at genesis.
+    /// the address book.
     pub fixed: Vec<PeerAddr>,
     /// The resolved host names of the fixed peers and of this node.
     pub names: Arc<Names>,
-    /// The bootnodes. Discovery fails if all of them belong to another network.
+    /// The *bootnodes*, which are ordinary replicas whose addresses the operator has configured.
+    /// Discovery fails if all of them belong to another network.
     pub bootnodes: BTreeSet<PeerId>,
     /// Signs a new record of this replica's addresses.
     pub announce: Box<dyn Fn() + Send + Sync>,
@@ -113,18 +110,13 @@ pub struct Discovery {
     pub doubled: Box<dyn Fn() + Send + Sync>,
 }
 
-/// The state of the running discovery task.
 #[derive(Default)]
 struct Progress {
-    /// Peers and addresses given to the swarm.
     dialled: BTreeMap<PeerId, Vec<Multiaddr>>,
     /// Replicas whose records have arrived since the start.
     found: BTreeSet<NodeId>,
-    /// The bootnodes that were refused for having another network or an incompatible version.
     refused: BTreeMap<PeerId, HandshakeError>,
-    /// Whether any replica has connected since the start.
     has_connected: bool,
-    /// A randomly keyed hasher. Hashing the counter `draws` with it yields pseudorandom numbers.
     random: RandomState,
     draws: u64,
 }
@@ -136,9 +128,6 @@ impl Discovery {
         tokio::spawn(self.run())
     }
 
-    /// Runs the task's loop. Each pass starts the requests, DNS lookups and saves that are due, and
-    /// then waits for a connection event, a result or the next deadline. Returns an error message
-    /// if all bootnodes belong to other networks.
     async fn run(mut self) -> Option<String> {
         let mut progress = Progress::default();
         let mut schedule = Schedule::new(Instant::now(), progress.random());
@@ -167,7 +156,6 @@ impl Discovery {
                     .filter(|peer| self.swarm.connected().contains(peer))
                 {
                     Some(peer) => drop(pulls.spawn(self.pull(node, peer))),
-                    // The replica has disconnected in the meantime.
                     None => schedule.done(node),
                 }
             }
@@ -221,7 +209,6 @@ impl Discovery {
         }
     }
 
-    /// Returns whether no partner is missing: each is connected, or a new record of it has arrived.
     fn is_settled(&self, progress: &Progress) -> bool {
         let connected = self.swarm.connected();
         self.partners.iter().all(|node| {
@@ -230,7 +217,6 @@ impl Discovery {
         })
     }
 
-    /// Returns a random connected replica.
     fn random_replica(&self, progress: &mut Progress) -> Option<NodeId> {
         let connected = self.swarm.connected();
         let replicas: Vec<NodeId> =
@@ -240,10 +226,6 @@ impl Discovery {
     }
 
     /// Returns the triangles whose address records to request from `node`.
-    ///
-    /// Every replica is asked about its own shard. Partners and bootnodes are also asked about our
-    /// shard, and about the shards of our disconnected partners. If any of these shards is in our
-    /// district, the whole district is requested instead.
     fn wanted_from(&self, node: NodeId, peer: PeerId) -> BTreeSet<ShardAddress> {
         let home = district(self.node.shard);
         let mut shards = vec![node.shard];
@@ -303,28 +285,25 @@ impl Discovery {
         }
     }
 
-    /// Tells the swarm which addresses to dial: those of the configured peers, and those in the
-    /// partners' records. Only changes since the last call are passed on.
     fn update_dialled_addresses(&self, progress: &mut Progress) {
         let peer_book = &self.view.peer_book;
-        let claim = |node: &NodeId| {
+        let advertisement = |node: &NodeId| {
             let record = self.view.records.of(*node)?;
             let peer = record.peer()?;
-            Some(Claim {
+            Some(Advertisement {
                 is_proven: peer_book.node(&peer) == Some(*node),
                 peer,
                 addrs: record.multiaddrs(),
             })
         };
-        let claims: Vec<Claim> = self.partners.iter().filter_map(claim).collect();
+        let advertisements: Vec<Advertisement> =
+            self.partners.iter().filter_map(advertisement).collect();
         let at = |entry: &PeerAddr| {
             let peer = entry.peer;
             self.names.multiaddrs(&entry.addr).into_iter().map(move |addr| PeerAddr { peer, addr })
         };
         let fixed: Vec<PeerAddr> = self.fixed.iter().flat_map(at).collect();
-        // Merge both into one bounded list per peer: first the configured addresses, then those of
-        // replicas that have proven their peer id in a handshake, and then the others.
-        let mut wanted = claims::addresses(&fixed, &claims);
+        let mut wanted = advertised::addresses(&fixed, &advertisements);
         wanted.remove(&self.swarm.local_peer());
         for (peer, addrs) in &wanted {
             if progress.dialled.get(peer) != Some(addrs) {
@@ -343,8 +322,6 @@ impl Discovery {
         progress.dialled = wanted;
     }
 
-    /// Handles a failed handshake, and calls `doubled` if the peer holds our consensus key.
-    ///
     /// Returns an error message if discovery should give up. It should if every bootnode has
     /// another network or an incompatible version, and no other peer is known or has ever
     /// connected.
@@ -375,20 +352,16 @@ impl Discovery {
 }
 
 impl Progress {
-    /// Returns a pseudorandom number, which is not suitable for secrets.
     fn draw(&mut self) -> u64 {
         self.draws = self.draws.wrapping_add(1);
         self.random.hash_one(self.draws)
     }
 
-    /// Returns a pseudorandom byte for the schedule's jitter.
     fn random(&mut self) -> u8 {
         u8::try_from(self.draw() & 0xff).unwrap_or_default()
     }
 }
 
-/// Fetches the records of a shard or district from `peer` page by page, and adds them to `records`.
-/// `me` is this node. Returns the replicas whose records were new.
 pub(super) async fn fetch(
     me: NodeId,
     swarm: &SwarmHandle,
@@ -424,7 +397,6 @@ pub(super) async fn fetch(
     updated
 }
 
-/// Requests one page from `peer`, and returns its records, unverified and in hex.
 async fn request_page(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>, String> {
     let body = serde_json::to_vec(ask).map_err(|error| error.to_string())?.into();
     let answer =
@@ -438,9 +410,8 @@ async fn request_page(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Ve
     }
 }
 
-/// Verifies a page of records from `peer` and adds them to `records`. Appends the replicas whose
-/// records were new to `updated`. Returns the last replica on the page, after which the next page
-/// begins, or `None` if the page is empty or has an invalid record.
+/// Verifies and adds a page of records. Returns the last replica on the page, after which the next
+/// page begins, or `None` if the page is empty or has an invalid record.
 ///
 /// An invalid record aborts the page, because the sender should have verified it. But an honest
 /// peer can send a record whose addresses we cannot dial, or whose key has been replaced. Such a

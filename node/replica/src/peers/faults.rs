@@ -1,8 +1,7 @@
 //! Temporarily bans replicas that send invalid messages.
 //!
 //! Invalid messages waste our time: each has to be read, and verifying each signature in it takes
-//! about 50 µs. So every invalid message counts as a *fault*, and each replica's faults fill a
-//! leaky bucket. The bucket's level is expressed as the time that it needs to drain.
+//! about 50 µs. So each replica's invalid messages count as faults, which fill a leaky bucket.
 //!
 //! A replica whose bucket overflows is disconnected and banned for a while. The protocol treats it
 //! like a replica that is offline. Honest replicas verify what they send and forward, so they stay
@@ -17,10 +16,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// The time that one fault adds to the bucket.
 const FAULT_COST: Duration = Duration::from_secs(1);
 
-/// The capacity of the bucket. A replica that exceeds it is banned.
 const BUCKET_CAPACITY: Duration = Duration::from_secs(64);
 
 /// The duration of a ban. The bucket is still full when the ban ends, so a single further fault
@@ -35,14 +32,11 @@ pub struct Faults(Mutex<BTreeMap<NodeId, Bucket>>);
 /// the bucket has drained down to its capacity.
 #[derive(Clone, Copy, Debug)]
 struct Bucket {
-    /// The total number of faults since this node started.
     faults: u64,
-    /// When the bucket will be empty.
     empty_at: Instant,
 }
 
 impl Bucket {
-    /// Returns the bucket's level, as the time that it still needs to drain.
     fn level(&self, now: Instant) -> Duration {
         self.empty_at.saturating_duration_since(now)
     }
@@ -54,8 +48,8 @@ impl Faults {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records a fault of `node`. Returns `true` if the fault starts a ban, in which case the
-    /// caller must disconnect the replica. A fault during a ban does not prolong the ban.
+    /// Returns `true` if the fault starts a ban, in which case the caller must disconnect the
+    /// replica. A fault during a ban does not prolong the ban.
     pub(super) fn fault(&self, node: NodeId, now: Instant) -> bool {
         let mut buckets = self.buckets();
         let bucket = buckets.entry(node).or_insert(Bucket { faults: 0, empty_at: now });
@@ -70,7 +64,6 @@ impl Faults {
         is_over
     }
 
-    /// Returns the remaining time of the replica's ban, or `None` if it is not banned.
     pub(super) fn remaining_ban(&self, node: NodeId, now: Instant) -> Option<Duration> {
         let left = self.buckets().get(&node)?.level(now).saturating_sub(BUCKET_CAPACITY);
         (!left.is_zero()).then_some(left)

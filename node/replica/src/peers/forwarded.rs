@@ -80,7 +80,7 @@ pub const HOLD: Duration = Duration::from_secs(2);
 
 /// The first byte of a request. Other requests between nodes begin with a different byte, or are
 /// JSON.
-const MARK: u8 = 3;
+const TAG: u8 = 3;
 
 /// A forwarded call.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
@@ -152,13 +152,13 @@ impl Answer {
 /// answers.
 #[must_use]
 pub fn encode_request(calls: Vec<Call>) -> Bytes {
-    (MARK, calls).to_bytes().into()
+    (TAG, calls).to_bytes().into()
 }
 
 /// Decodes the calls in a request. Returns `None` if the request is malformed or of another kind.
 #[must_use]
 pub fn decode_request(request: &[u8]) -> Option<Bounded<Call, CALLS_MAX>> {
-    Bounded::from_bytes(request.strip_prefix(&[MARK])?, REQUEST_BYTES_MAX).ok()
+    Bounded::from_bytes(request.strip_prefix(&[TAG])?, REQUEST_BYTES_MAX).ok()
 }
 
 /// Decodes a response, which is a list of answers in canonical bytes.
@@ -192,7 +192,8 @@ pub struct FindingQuery {
 /// Answer to [`FINDING`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct FindingReply {
-    /// The [`Finding`](smt_types::verdict::Finding) and the replica's signature, in canonical bytes.
+    /// The [`Finding`](smt_types::verdict::Finding) and the replica's signature, in canonical
+    /// bytes.
     pub signed: HexBytes,
     /// The text of the call's failure, if it has failed.
     pub message: Option<String>,

@@ -1,6 +1,5 @@
 //! The handshake in which a peer proves which replica it is. On each new connection, both sides
-//! send a proof. A replica signs its proof with its *consensus key*, the key of its seat, which is
-//! separate from the libp2p key behind its peer id.
+//! send a proof. A replica signs its proof with the consensus key of its seat.
 //!
 //! ```text
 //! proof    = 0                                       a follower, which has no seat
@@ -15,7 +14,7 @@
 //! proof is useless on any other connection.
 //!
 //! A node whose key has been replaced is admitted like a follower, so that it can request the
-//! hand-over and learn of its replacement. A *closed* network admits a node without a seat only if
+//! hand-over and learn of its replacement. A closed network admits a node without a seat only if
 //! the operator has listed it among the [`Guests`].
 
 use super::PeerBook;
@@ -29,22 +28,16 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use tracing::warn;
 
-/// The suffix of the error for a peer that holds our own consensus key.
 const DUPLICATE_KEY: &str = "two nodes run with one key";
 
-/// Returns whether a peer was refused because it holds our own consensus key.
 pub(super) fn is_duplicate_key(refusal: &HandshakeError) -> bool {
     matches!(refusal, HandshakeError::Proof(why) if why.ends_with(DUPLICATE_KEY))
 }
 
-/// The role that a peer claims in the handshake, with the signature that proves it.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 enum Proof {
-    /// A node without a seat.
     Follower,
-    /// A replica whose key is in the genesis.
     Replica(NodeId, Signature),
-    /// A replica whose key has held the seat since the given epoch.
     Successor(NodeId, Epoch, Signature),
 }
 
@@ -58,7 +51,6 @@ pub enum Guests {
 }
 
 impl Guests {
-    /// Returns whether this node serves `peer`.
     pub(crate) fn has(&self, peer: &PeerId) -> bool {
         match self {
             Guests::Anyone => true,
@@ -72,13 +64,9 @@ pub struct Authenticator {
     node: NodeId,
     genesis_hash: Digest,
     roster: Roster,
-    /// The replicas to which this one stays connected: its committee, and at least one replica of
-    /// each adjacent shard.
     partners: Vec<NodeId>,
-    /// The peers that the operator has configured as entry points (bootnodes). See `trusting`.
     trusted: Vec<PeerId>,
     guests: Guests,
-    /// The map between peer ids and replicas, which also tracks bans.
     peer_book: Arc<PeerBook>,
     // The mutex is needed because a `Signer` need not be `Sync`.
     signer: Mutex<Box<dyn Signer>>,
@@ -133,8 +121,6 @@ impl Authenticator {
         Authenticator { guests, ..self }
     }
 
-    /// Admits a peer without a seat as a non-member if it is among the guests. Otherwise returns
-    /// the reason for refusing it.
     fn admit_guest(&self, peer: &PeerId) -> Result<PeerRole, String> {
         let refusal = || {
             format!("it has no seat in this closed network; if it is your node, add --admit {peer}")
@@ -142,8 +128,6 @@ impl Authenticator {
         self.guests.has(peer).then_some(PeerRole::Other).ok_or_else(refusal)
     }
 
-    /// Returns the digest that the replica `node` signs in its proof. In the challenge, `speaker`
-    /// is the prover's peer id and `listener` is the verifier's.
     fn digest(&self, node: NodeId, challenge: &Challenge) -> Digest {
         let (speaker, listener) = (challenge.speaker.to_bytes(), challenge.listener.to_bytes());
         hash::hash_of(
@@ -152,8 +136,7 @@ impl Authenticator {
         )
     }
 
-    /// Verifies a peer's claim to have held the seat `node` since epoch `since`. Returns the peer's
-    /// role, or the reason for refusing it.
+    /// Verifies that a peer has held the seat `node` since epoch `since`.
     ///
     /// `PeerRole::Member` carries bytes by which the swarm tells members apart. They are the
     /// encoded `node` if the claim is proven, and something else if the peer is admitted only so
@@ -225,8 +208,8 @@ impl Authenticator {
 }
 
 impl Admission for Authenticator {
-    /// Returns this node's encoded proof for a peer's challenge. It names the epoch in which our
-    /// key got its seat, so that the peer knows in which committee to look the key up.
+    /// The proof names the epoch in which our key got its seat, so that the peer knows in which
+    /// committee to look the key up.
     fn introduce(&self, challenge: &Challenge) -> Vec<u8> {
         if self.node.is_follower() {
             return Proof::Follower.to_bytes();
@@ -246,8 +229,7 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Verifies a peer's proof, and returns its role or the reason for refusing it. For a replica
-    /// this takes one signature check, about 50 µs.
+    /// For a replica this takes one signature check, about 50 µs.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
         match Proof::from_bytes(proof, PROOF_BYTES_MAX) {
             Ok(Proof::Replica(node, signature)) => {
@@ -269,8 +251,6 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Records in the peer book which replica `peer` is. The swarm calls this when a connection to
-    /// an admitted member opens.
     fn enter(&self, member: &[u8], peer: PeerId) {
         // `member` holds the bytes that `judge` returned in `PeerRole::Member`. They encode a
         // replica's id, unless the peer was admitted only so that we can request hand-overs.

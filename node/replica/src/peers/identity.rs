@@ -1,6 +1,5 @@
-//! A node's *identity*, the libp2p key that authenticates its connections and determines its peer
-//! id. `smt-node init` creates it as `identity.key` in the node's state directory. Only the file's
-//! owner is allowed to read it (mode 0600).
+//! The file with a node's [`Identity`]. `smt-node init` creates it as `identity.key` in the node's
+//! state directory. Only the file's owner is allowed to read it (mode 0600).
 //!
 //! A replica also has a key file, which holds the consensus key that signs its votes, and a default
 //! identity. If `identity.key` exists, it overrides that default. So the identity and the consensus
@@ -15,9 +14,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// Name of the file in the state directory.
 pub const FILE: &str = "identity.key";
-/// The version of the file's format.
 const VERSION: u32 = 1;
-/// Maximum size of the file, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// Why an identity cannot be read or created.
@@ -63,7 +60,6 @@ pub enum IdentityError {
     Random(getrandom::Error),
 }
 
-/// The fields of the TOML file.
 #[derive(Deserialize, Zeroize, ZeroizeOnDrop)]
 #[serde(deny_unknown_fields)]
 struct Fields {
@@ -72,7 +68,8 @@ struct Fields {
     identity: String,
 }
 
-/// A node's identity.
+/// A node's *identity*, the libp2p key that authenticates its connections and determines its peer
+/// id.
 #[derive(Clone)]
 pub struct Identity {
     /// The seed of the key.
@@ -82,7 +79,6 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Derives the peer id from the secret `seed`.
     fn new(seed: Zeroizing<[u8; 32]>) -> Result<Identity, IdentityError> {
         let mut copy = Zeroizing::new(*seed);
         let peer = keypair_from_seed(&mut copy).map_err(IdentityError::Key)?.public().to_peer_id();
@@ -110,7 +106,6 @@ impl Identity {
              vote.\nversion = {VERSION}\nidentity = \"{}\"\n",
             identity.peer, *hex
         ));
-        // If we run as root, give the file to the directory's owner, the user that runs the node.
         match durable::create(&file, text.as_bytes()).and_then(|()| durable::give_to_owner(&file)) {
             Ok(()) => Ok(identity),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
@@ -129,7 +124,6 @@ impl Identity {
         let file = dir.join(FILE);
         let failed =
             |source| IdentityError::Io { operation: "reading", file: file.clone(), source };
-        // `foreign_mode` returns the permission bits of users other than the file's owner.
         match durable::foreign_mode(&file) {
             Ok(0) => {}
             Ok(_) => return Err(IdentityError::TooOpen { file }),

@@ -53,7 +53,6 @@ impl Names {
         let texts: Vec<String> =
             self.0.lock().unwrap_or_else(PoisonError::into_inner).keys().cloned().collect();
         let lookups = texts.into_iter().map(|text| async move {
-            // `fits` accepts the addresses of the IP version that the multiaddr asks for.
             let Named { host, port, fits } = Named::read(&text)?;
             let found =
                 tokio::time::timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host((host, port))).await;

@@ -1,5 +1,5 @@
 //! Maps libp2p peer ids to replicas, and records which replicas are banned for sending invalid
-//! messages. Handshakes update the map, and the tasks that send and receive messages read it.
+//! messages.
 
 use super::faults::Faults;
 use smt_gossip::PeerId;
@@ -14,14 +14,10 @@ use std::time::{Duration, Instant};
 #[derive(Debug, Default)]
 pub struct PeerBook {
     tables: RwLock<Tables>,
-    /// Each replica's invalid messages, and the resulting bans.
     faults: Faults,
-    /// The key that a cut of this node's shard has announced as the next holder of a seat. The
-    /// handshake admits a peer with this key before the hand-over is known here.
     announced: RwLock<Option<PublicKey>>,
 }
 
-/// The two directions of the map.
 #[derive(Debug, Default)]
 struct Tables {
     peers: BTreeMap<NodeId, PeerId>,
@@ -63,13 +59,10 @@ impl PeerBook {
         self.node(peer).filter(|node| self.remaining_ban(*node).is_none())
     }
 
-    /// Counts an invalid message from `node`. Returns `true` if this starts a ban, in which case
-    /// the caller must disconnect the replica.
     pub(crate) fn blame(&self, node: NodeId) -> bool {
         self.faults.fault(node, Instant::now())
     }
 
-    /// Returns the remaining time of the ban on `node`, or `None` if it is not banned.
     pub(crate) fn remaining_ban(&self, node: NodeId) -> Option<Duration> {
         self.faults.remaining_ban(node, Instant::now())
     }
@@ -102,13 +95,10 @@ impl PeerBook {
         peers.into_iter().filter_map(|peer| Some((self.node(&peer)?, peer))).collect()
     }
 
-    /// Returns the new key that a cut of this node's shard has announced for a seat, until the new
-    /// committee takes over here.
     pub(super) fn announced(&self) -> Option<PublicKey> {
         *self.announced.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Sets or clears the new key that a cut has announced for a seat.
     pub(crate) fn announce(&self, key: Option<PublicKey>) {
         *self.announced.write().unwrap_or_else(PoisonError::into_inner) = key;
     }

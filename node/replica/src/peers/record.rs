@@ -1,6 +1,6 @@
 //! Address records, by which nodes discover where a replica can be reached. A replica signs its
-//! peer id and addresses with its *consensus key*, the key of its seat. So anybody can pass the
-//! record on, but nobody can alter it.
+//! peer id and addresses with its consensus key. So anybody can pass the record on, but nobody can
+//! alter it.
 //!
 //! ```text
 //! record = node · peer id · sequence number: u64 · 1 to ADDRESSES_MAX addresses,
@@ -26,17 +26,15 @@ use std::net::{IpAddr, SocketAddr};
 
 /// Maximum number of addresses per replica.
 pub const ADDRESSES_MAX: usize = 4;
-/// Maximum length of a peer id in bytes.
 const PEER_BYTES_MAX: usize = 64;
 /// Maximum length of a signed record in bytes.
 pub const RECORD_BYTES_MAX: usize = 512;
 
-/// A replica's addresses.
+/// An *address record*: the peer id and the addresses that a replica publishes under its signature.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct AddressRecord {
     /// The replica.
     pub node: NodeId,
-    /// The replica's encoded libp2p peer id.
     peer: Bounded<u8, PEER_BYTES_MAX>,
     /// The sequence number, which increases with each record of the replica.
     pub sequence: u64,

@@ -1,6 +1,4 @@
-//! The table with the newest address record of each replica. An *address record* holds a replica's
-//! peer id and addresses, signed with the key of its seat. Peer discovery fills the table, dials
-//! the addresses in it, and serves it to other nodes in pages.
+//! The table with the newest [`AddressRecord`] of each replica.
 //!
 //! There is at most one record per replica, of at most [`RECORD_BYTES_MAX`] bytes. The table is
 //! saved in the file `addresses` in the node's state directory. That file is only a cache, so
@@ -23,9 +21,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 pub const PAGE_MAX: usize = 64;
 /// Name of the file in the state directory.
 pub const FILE: &str = "addresses";
-/// Maximum number of records in the file. It exceeds the number of replicas in any network.
 const FILE_RECORDS_MAX: usize = 1 << 20;
-/// Maximum length of the file in bytes.
 const FILE_BYTES_MAX: usize = FILE_RECORDS_MAX * RECORD_BYTES_MAX;
 
 /// The known address records.
@@ -33,7 +29,6 @@ const FILE_BYTES_MAX: usize = FILE_RECORDS_MAX * RECORD_BYTES_MAX;
 pub struct Records {
     genesis_hash: Digest,
     roster: Roster,
-    /// Whether records with loopback addresses are accepted.
     loopback: bool,
     /// The newest record of each replica, with the key that signed it. A record is valid only while
     /// that key holds the seat.
@@ -93,7 +88,6 @@ impl Records {
             .then_some(signed.record)
     }
 
-    /// Returns the stored record of `node`, unless the key that signed it has lost the seat.
     fn known(&self, node: NodeId) -> Option<SignedRecord> {
         self.newest
             .read()
@@ -103,7 +97,6 @@ impl Records {
             .cloned()
     }
 
-    /// Returns the stored record only if the key that signed it still holds the seat.
     fn current<'a>(
         &self,
         (key, signed): &'a (PublicKey, SignedRecord),
@@ -112,8 +105,6 @@ impl Records {
         self.roster.newest(shard)?.seats(replica, key).then_some(signed)
     }
 
-    /// Stores a verified record that `key` has signed, unless the table has a valid record of the
-    /// same replica that is at least as new. Returns whether the record was stored.
     fn insert_if_newer(&self, key: PublicKey, signed: SignedRecord) -> bool {
         let mut newest = self.newest.write().unwrap_or_else(PoisonError::into_inner);
         let before = newest.get(&signed.record.node).and_then(|kept| self.current(kept));

@@ -1,14 +1,12 @@
-//! Decides when to ask which replica for *address records*, the signed addresses of replicas, and
-//! when to save the records to their file. This is the bookkeeping for [`super::discovery`], and it
-//! uses no clock, network or disk.
+//! Decides when to ask which replica for address records, and when to save the records to their
+//! file. This is the bookkeeping for [`super::discovery`], and it uses no clock, network or disk.
 //!
 //! A replica is asked when it connects. It gets one request at a time, and at most one per
 //! [`REQUEST_INTERVAL_MIN`]. Requests to different replicas are independent, so a replica that
 //! keeps reconnecting, answers slowly or always has new records does not delay the others.
 //!
-//! In addition, a random replica is asked from time to time. That happens more often while a
-//! partner is *missing*, which means that it is not connected and no new record of it has arrived.
-//! Events can bring this random request forward, but never delay it.
+//! In addition, a random replica is asked from time to time, and more often while a partner is
+//! missing. Events can bring this random request forward, but never delay it.
 //!
 //! The parameter `random` is always a random byte for jitter.
 
@@ -16,38 +14,24 @@ use smt_types::message::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-/// Shortest time between two requests to one replica.
 pub(super) const REQUEST_INTERVAL_MIN: Duration = Duration::from_secs(1);
-/// Shortest time between two writes of the file.
 pub(super) const SAVE_INTERVAL_MIN: Duration = Duration::from_secs(2);
-/// First wait before asking a random replica while partners are missing. It doubles up to
-/// [`BACKOFF_MAX`].
 const BACKOFF_MIN: Duration = Duration::from_millis(500);
-/// The longest wait before asking a random replica while partners are missing.
 const BACKOFF_MAX: Duration = Duration::from_secs(15);
-/// Wait between random requests when no partner is missing.
 const SETTLED_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The pending requests and saves. Its size is bounded by the number of replicas.
 pub(super) struct Schedule {
-    /// The replicas that are waiting to be asked.
     wanted: BTreeSet<NodeId>,
-    /// The replicas to which a request is running.
     in_flight: BTreeSet<NodeId>,
-    /// When each replica was last asked.
     asked: BTreeMap<NodeId, Instant>,
-    /// The current interval between random requests, before jitter.
     wait: Duration,
-    /// When the next random request is due.
     random_request_at: Instant,
-    /// When the next write of the file is due, if there are unsaved records.
     save_at: Option<Instant>,
-    /// When the file was last written.
     saved: Option<Instant>,
 }
 
 impl Schedule {
-    /// Creates a schedule whose first random request is due soon.
     pub(super) fn new(now: Instant, random: u8) -> Schedule {
         Schedule {
             wanted: BTreeSet::new(),
@@ -67,20 +51,16 @@ impl Schedule {
         self.reset_backoff(now, random);
     }
 
-    /// Resets the backoff, so that a random replica is asked soon.
     pub(super) fn reset_backoff(&mut self, now: Instant, random: u8) {
         self.wait = BACKOFF_MIN;
         self.random_request_at =
             self.random_request_at.min(later(now, jitter(BACKOFF_MIN, random)));
     }
 
-    /// Schedules a request to a replica.
     pub(super) fn enqueue(&mut self, node: NodeId) {
         self.wanted.insert(node);
     }
 
-    /// Returns the earliest time at which `node` can be asked again, or `None` if it was never
-    /// asked.
     fn due(&self, node: &NodeId) -> Option<Instant> {
         self.asked.get(node).map(|at| later(*at, REQUEST_INTERVAL_MIN))
     }
@@ -98,13 +78,10 @@ impl Schedule {
         Some(node)
     }
 
-    /// Records that the request to `node` has ended.
     pub(super) fn done(&mut self, node: NodeId) {
         self.in_flight.remove(&node);
     }
 
-    /// Returns whether it is time to ask a random replica, and if so schedules the next such
-    /// request. `is_settled` returns `true` if no partner is missing.
     pub(super) fn poll_random_request(
         &mut self,
         now: Instant,
@@ -123,13 +100,11 @@ impl Schedule {
         true
     }
 
-    /// Schedules a write of the file, because new records have arrived.
     pub(super) fn schedule_save(&mut self, now: Instant) {
         let soonest = self.saved.map_or(now, |saved| later(saved, SAVE_INTERVAL_MIN).max(now));
         self.save_at.get_or_insert(soonest);
     }
 
-    /// Returns whether the file should be written now, and if so counts the write as done.
     pub(super) fn poll_save(&mut self, now: Instant) -> bool {
         let due = self.save_at.is_some_and(|at| at <= now);
         if due {
@@ -148,7 +123,6 @@ impl Schedule {
     }
 }
 
-/// Returns `at + by`. The sum cannot overflow in practice.
 fn later(at: Instant, by: Duration) -> Instant {
     at.checked_add(by).unwrap_or(at)
 }

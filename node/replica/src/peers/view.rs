@@ -1,5 +1,4 @@
-//! What a process knows about its network. The command that starts a node builds this view, and the
-//! replicas, peer discovery and the RPC server share it.
+//! What a process knows about its network.
 
 use super::{PeerBook, Records};
 use smt_api::schema::DevelopmentAccount;
@@ -39,8 +38,7 @@ pub struct NetworkView {
 /// What the command that has started a node knows about the network.
 #[derive(Debug, Default)]
 pub struct About {
-    /// The operator of each seat, according to the address book, the file that lists the replicas
-    /// at genesis.
+    /// The operator of each seat, according to the address book.
     pub operators: BTreeMap<NodeId, String>,
     /// The address of each seat, according to the address book.
     pub addresses: BTreeMap<NodeId, PeerAddr>,

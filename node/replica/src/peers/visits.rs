@@ -3,9 +3,8 @@
 //! from partner to partner, but a client's request goes directly to its shard.
 //!
 //! A *visit* is such a temporary connection to a shard. It first dials one replica, and then the
-//! whole committee if that replica does not answer. The addresses come from the *address book*, the
-//! file that lists the replicas at genesis, and from *address records*, which replicas sign and
-//! pass on to each other.
+//! whole committee if that replica does not answer. The addresses come from the address book and
+//! from [address records](super::record::AddressRecord).
 //!
 //! If no replica answers, the visit searches for newer records. Every replica knows the records of
 //! its adjacent shards. So the search walks towards the target from shard to shard, which takes at
@@ -29,17 +28,14 @@ use tracing::debug;
 
 /// Maximum number of shards visited at a time. A further visit ends the least recently used one.
 const VISITS_MAX: usize = 1_024;
-/// Maximum number of concurrent searches for addresses.
 const SEARCHES_MAX: usize = 64;
 /// A visit ends when it has not been used for this long. No forwarded request takes longer.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
-/// The shortest interval between two searches for the same shard.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
 /// How long to wait for a dialled replica before trying others.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long requests wait for a search, counted from its start.
 const SEARCH_WAIT_MAX: Duration = Duration::from_secs(4);
-/// The interval at which a waiting request polls for a connection.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A node's visits.
@@ -47,18 +43,13 @@ pub struct Visits {
     node: NodeId,
     swarm: SwarmHandle,
     view: Arc<NetworkView>,
-    /// Limits the number of concurrent searches.
     searches: Semaphore,
     shards: Mutex<BTreeMap<ShardAddress, Visit>>,
 }
 
-/// The state of the visit to one shard.
 struct Visit {
-    /// When the visit was last used.
     used: Instant,
-    /// When the latest search for the shard began.
     searched: Option<Instant>,
-    /// The shard's host names in the address book.
     names: Arc<Names>,
     /// The replicas that the visit has dialled, to be disconnected when it ends.
     dialled: BTreeMap<NodeId, PeerId>,
@@ -116,9 +107,6 @@ impl Visits {
         self.view.peer_book.peer(node).filter(|peer| self.swarm.version(peer).is_some())
     }
 
-    /// Periodically ends idle visits. In a network of several districts, it also picks a random
-    /// partner's shard to which this node has no connection, and searches for it. Runs until the
-    /// task is aborted.
     pub(crate) async fn run(self: Arc<Self>) {
         loop {
             tokio::time::sleep(SEARCH_INTERVAL).await;
@@ -146,7 +134,6 @@ impl Visits {
         self.shards.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts or prolongs the visit to `shard`, and applies `change` to it.
     fn with_visit<T>(&self, shard: ShardAddress, change: impl FnOnce(&mut Visit) -> T) -> T {
         let mut shards = self.shards();
         if shards.len() >= VISITS_MAX && !shards.contains_key(&shard) {
@@ -167,8 +154,6 @@ impl Visits {
         change(visit)
     }
 
-    /// Ends the visits for which `is_over` returns `true`, and disconnects the peers that they
-    /// dialled.
     fn end_where(
         &self,
         shards: &mut BTreeMap<ShardAddress, Visit>,
@@ -183,8 +168,8 @@ impl Visits {
         });
     }
 
-    /// Dials a replica at the addresses in its record and in the address book, without waiting for
-    /// the connection. Returns its peer id, or `None` if no usable peer id is known.
+    /// Dials a replica without waiting. Returns its peer id, or `None` if no usable peer id is
+    /// known.
     fn dial(&self, node: NodeId) -> Option<PeerId> {
         let (record, listed) = (self.view.records.of(node), self.view.about.addresses.get(&node));
         self.with_visit(node.shard, |visit| {
@@ -204,7 +189,6 @@ impl Visits {
                 listed.map(|entry| visit.names.multiaddrs(&entry.addr)).unwrap_or_default();
             addrs.extend(record.iter().flat_map(|record| record.multiaddrs()));
             addrs.dedup();
-            // The swarm dials at once, and keeps the peer connected until `leave` is called.
             self.swarm.visit(peer, addrs);
             if let Some(outdated) =
                 visit.dialled.insert(node, peer).filter(|before| *before != peer)
@@ -232,13 +216,10 @@ impl Visits {
             .find(|(_, peer)| self.swarm.version(peer).is_some())
     }
 
-    /// Waits until a replica of `shard` is connected, for at most `timeout`.
     async fn wait(&self, shard: ShardAddress, timeout: Duration) {
         wait_until(timeout, || self.connected(shard).is_some()).await;
     }
 
-    /// Starts a background search for a shard that is not connected, unless a search began
-    /// recently. Returns the start time of the latest search, or `None` if the shard is connected.
     fn search_if_unreached(self: &Arc<Self>, shard: ShardAddress) -> Option<Instant> {
         if self.connected(shard).is_some() {
             return None;
@@ -255,8 +236,6 @@ impl Visits {
         })
     }
 
-    /// Tries to connect to `shard`, first at its known addresses and then by looking for newer
-    /// ones.
     async fn search(&self, shard: ShardAddress) {
         let _permit = self.searches.acquire().await;
         if self.connect(shard).await.is_none() && self.walk_to(shard).await.is_none() {
@@ -264,10 +243,7 @@ impl Visits {
         }
     }
 
-    /// Connects to a shard at its known addresses, dialling first one replica and then all of them.
-    /// Returns a connected replica, or `None` if none answers in time.
     async fn connect(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
-        // Resolve the shard's host names first.
         self.with_visit(shard, |visit| visit.names.clone()).look_up().await;
         for seats in [vec![self.counterpart(shard)?], self.view.network.seats(shard).collect()] {
             if self.connected(shard).is_none()
@@ -303,13 +279,11 @@ impl Visits {
         Some(())
     }
 
-    /// Fetches the address records of `shard` from `peer`. Returns the replicas with new records.
     async fn fetch(&self, peer: PeerId, shard: ShardAddress) -> Vec<NodeId> {
         fetch(self.node, &self.swarm, &self.view.records, peer, shard).await
     }
 }
 
-/// Polls `is_done` until it returns `true` or `timeout` has passed.
 async fn wait_until(timeout: Duration, is_done: impl Fn() -> bool) {
     let since = Instant::now();
     while !is_done() && since.elapsed() < timeout {

@@ -1,5 +1,4 @@
-//! Statistics on recent operations, for the RPC method `smt_getActivity`. This module counts the
-//! operations that have run in each *step*, a fixed interval of time, and keeps the newest ones.
+//! Counts the operations that have run in each [step](super::STEP_US), and keeps the newest ones.
 
 use super::steps::{Steps, step_starts};
 use smt_api::schema::LISTED_MAX;
@@ -33,14 +32,12 @@ pub struct RanOperation {
 }
 
 impl RanOperation {
-    /// Summarises the log item `item`, whose result is `ran`. The method and the caller come from
-    /// the signed operation, or else from the call that was due in the object's queue, such as an
-    /// incoming payment. Returns `None` if the item called no method.
+    /// Summarises a log item, or returns `None` if it called no method.
     fn of(ran: &Ran, item: &Item, time_us: u64) -> Option<RanOperation> {
         let (method, caller) = match item.signed() {
             Some(signed) => (signed.operation.method, Some(signed.operation.caller.address())),
             None => ran
-                .notes
+                .outputs
                 .due
                 .as_ref()
                 .map(|due| (due.method, due.credit.as_ref().map(|credit| credit.payer)))?,

@@ -1,6 +1,5 @@
-//! Statistics on recent payments, for the RPC method `smt_getActivity`. This module measures each
-//! payment's *time to `final`*, from its submission to this replica until it is final. It adds
-//! these times up for each *step*, a fixed interval of time.
+//! Measures each payment's time from its submission to this replica until it is final, and adds
+//! these times up for each [step](super::STEP_US).
 //!
 //! Only a payment's gateway can measure this time. Other replicas do not see the payment arrive,
 //! have different clocks, and can learn late that it is final. Timing a payment costs a few hash
@@ -43,12 +42,9 @@ pub struct PaymentStep {
     pub max_us: u64,
 }
 
-/// The stopwatch of one payment.
 #[derive(Clone, Copy, Debug)]
 enum Timer {
-    /// The payment arrived at this time, and is not final yet.
     Running(Instant),
-    /// The payment took this many microseconds to become final.
     Stopped { final_us: u64 },
 }
 
@@ -116,9 +112,6 @@ impl RecentPayments {
         self.timers.iter_mut().for_each(|timers| _ = timers.remove(&key(id)));
     }
 
-    /// Counts payments that have become final, and stops the timers of those submitted here.
-    /// `payments` has their ids and their indices in `batch`. `now` and `now_us` are the current
-    /// monotonic and wall-clock time.
     pub(crate) fn finish(
         &mut self,
         batch: Digest,

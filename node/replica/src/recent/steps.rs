@@ -1,11 +1,10 @@
-//! The time series behind the statistics on recent payments and operations. Time is divided into
-//! *steps* of a fixed length, and each step has its own totals. Steps begin at multiples of their
-//! length, so the totals of different replicas can be added.
+//! The time series behind the statistics on recent payments and operations. Steps begin at
+//! multiples of their length, so the totals of different replicas can be added.
 
 use smt_api::schema::{STEP_MS, STEPS_MAX};
 use std::collections::BTreeMap;
 
-/// The length of a step, in microseconds.
+/// The length of a step, the interval of time that has its own totals, in microseconds.
 pub const STEP_US: u64 = STEP_MS as u64 * 1_000;
 
 /// Returns the start times of the recent steps up to `now_us`, oldest first.
@@ -20,13 +19,10 @@ pub fn step_starts(now_us: u64) -> impl Iterator<Item = u64> {
 pub(super) struct Steps<T>(BTreeMap<u64, T>);
 
 impl<T: Default> Steps<T> {
-    /// Returns the totals of the step that contains `time_us`.
     pub(super) fn get(&self, time_us: u64) -> Option<&T> {
         self.0.get(&(time_us / STEP_US))
     }
 
-    /// Returns the totals of the step that contains `time_us`, and creates them if needed. If more
-    /// than `STEPS_MAX` steps are stored, the oldest is dropped first.
     pub(super) fn entry(&mut self, time_us: u64) -> &mut T {
         if self.0.len() > usize::from(STEPS_MAX) {
             self.0.pop_first();

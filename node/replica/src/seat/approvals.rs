@@ -12,7 +12,6 @@ use smt_types::{Budgets, Canonical as _, Epoch, Reconfiguration, Rules};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
-/// Maximum size of an approval file, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// What the operator has approved, and for how long.
@@ -66,7 +65,6 @@ impl fmt::Display for Name {
 /// The folder of approvals.
 #[derive(Clone, Debug)]
 pub struct Approvals {
-    /// The folder `approvals` in the state directory.
     dir: PathBuf,
 }
 

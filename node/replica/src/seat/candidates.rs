@@ -1,6 +1,5 @@
-//! Tracks *candidates*, the nodes whose keys are waiting for a seat. Each candidate regularly sends
-//! the shard's committee members a *progress report* with its newest decided epoch, signed with its
-//! new key.
+//! Tracks the [`Candidate`]s for a seat. Each regularly sends the shard's committee members a
+//! [`Progress`] report, signed with its new key.
 //!
 //! ```text
 //! request = 2 · seat · ed25519 key · decided epoch · signature
@@ -18,12 +17,10 @@ use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, Epoch, PublicKey, Signature, Signer};
 
 /// The first byte of a progress report. Other requests begin with a different byte, or are JSON.
-const MARK: u8 = 2;
+const TAG: u8 = 2;
 
-/// Maximum size of a progress report, in bytes.
 const BYTES_MAX: usize = 256;
 
-/// Maximum number of candidates that a member remembers.
 const CANDIDATES_MAX: usize = 16;
 
 /// The time without a report after which a candidate is considered gone, in microseconds.
@@ -41,7 +38,6 @@ pub struct Progress {
     signature: Signature,
 }
 
-/// Returns the digest that a candidate for the seat `node` signs.
 fn digest(genesis_hash: Digest, node: NodeId, decided: Epoch) -> Digest {
     hash::hash_of(Domain::Candidate, &(genesis_hash, node, decided))
 }
@@ -63,7 +59,6 @@ impl Progress {
         }
     }
 
-    /// Returns whether the report is validly signed by the key that it names.
     pub(super) fn is_signed(&self, genesis_hash: Digest) -> bool {
         self.key.verify(digest(genesis_hash, self.node, self.decided).as_bytes(), &self.signature)
     }
@@ -71,17 +66,17 @@ impl Progress {
     /// Encodes the report as a request to a member.
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        Bytes::from([vec![MARK], self.to_bytes()].concat())
+        Bytes::from([vec![TAG], self.to_bytes()].concat())
     }
 
     /// Decodes a request. Returns `None` if it is not a well-formed progress report.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Progress> {
-        Progress::from_bytes(bytes.strip_prefix(&[MARK])?, BYTES_MAX).ok()
+        Progress::from_bytes(bytes.strip_prefix(&[TAG])?, BYTES_MAX).ok()
     }
 }
 
-/// What a member knows of a candidate.
+/// What a member knows of a *candidate*, a node whose keys are waiting for a seat.
 #[derive(Clone, Debug)]
 pub struct Candidate {
     /// The candidate's newest progress report.
@@ -97,10 +92,9 @@ pub struct Candidate {
 pub(super) struct Candidates(Vec<Candidate>);
 
 impl Candidates {
-    /// Records a candidate's report, and forgets the candidates that have stopped reporting.
-    ///
-    /// Anybody can generate keys to fill the table. So on overflow, the oldest candidate whose key
-    /// the operator has not approved is evicted, or the oldest of all if every key is approved.
+    /// Records a report. Anybody can generate keys to fill the table. So on overflow, the oldest
+    /// candidate whose key the operator has not approved is evicted, or the oldest of all if every
+    /// key is approved.
     pub(super) fn record(&mut self, new: Candidate, is_approved: impl Fn(&PublicKey) -> bool) {
         let is_same = |old: &Candidate| {
             (old.progress.node, old.progress.key) == (new.progress.node, new.progress.key)
@@ -118,7 +112,6 @@ impl Candidates {
         }
     }
 
-    /// Returns the candidates that have reported within `SILENCE_MAX_US`.
     pub(super) fn fresh(&self, now_us: u64) -> Vec<Candidate> {
         self.0.iter().filter(|candidate| is_fresh(candidate, now_us)).cloned().collect()
     }

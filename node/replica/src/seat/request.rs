@@ -2,7 +2,7 @@
 //! `smt-node seat approve`.
 //!
 //! The file is TOML and holds no secret. It contains the genesis hash, the seat, and the new public
-//! keys with their *proof of possession*, which shows that the author has the secret keys.
+//! keys with their proof of possession.
 
 use serde::Deserialize;
 use smt_base::durable;
@@ -13,10 +13,8 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::{fmt, io};
 
-/// Version of the format.
 const VERSION: u32 = 1;
 
-/// Maximum size of a request file, in bytes.
 const BYTES_MAX: usize = 4096;
 
 /// The first 80 bits of an ed25519 key, for people to compare. A replica also has a second key, on
@@ -85,17 +83,14 @@ pub enum RequestError {
     NotPossessed(PathBuf),
 }
 
-/// The fields of the TOML file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Fields {
     #[serde(rename = "version")]
     _version: u32,
-    /// The genesis hash, in hex.
     genesis: String,
     shard: String,
     replica: u8,
-    /// The public keys and their proof of possession, as canonical bytes in hex.
     keys: String,
 }
 
@@ -139,7 +134,6 @@ impl Request {
         }
     }
 
-    /// Parses the content of a request file, without checking the proof of possession.
     fn parse(bytes: &[u8]) -> Result<Request, String> {
         let text = smt_base::text::decode(bytes).map_err(|error| error.to_string())?;
         // Report only the message. The full error quotes a line, which would leak a secret if a key

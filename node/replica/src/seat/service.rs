@@ -1,9 +1,7 @@
-//! The task that drives changes of a shard's seats, rules and budgets. A node's operator approves a
-//! change with a command, which writes an *approval* file.
+//! The task that drives changes of a shard's seats, rules and budgets.
 //!
-//! On a committee member, this task reads those files and passes the approvals to the core. On a
-//! *candidate*, a node whose keys are waiting for a seat, it reports the node's newest decided
-//! epoch to the members.
+//! On a committee member, this task reads the operator's [`Approvals`] and passes them to the core.
+//! On a [`Candidate`], it reports the node's newest decided epoch to the members.
 //!
 //! A member holds back the approval of a seat change until the candidate has caught up, because
 //! seating it earlier would weaken the committee.
@@ -22,8 +20,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tracing::{info, warn};
 
-/// The interval between two reads of the approvals, and between two progress reports of a
-/// candidate.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A candidate counts as caught up if it is behind by at most one second plus this many epochs.
@@ -40,7 +36,6 @@ pub struct SeatService {
     known: Mutex<Known>,
 }
 
-/// The service's mutable state.
 #[derive(Default)]
 struct Known {
     candidates: Candidates,
@@ -89,8 +84,7 @@ impl SeatService {
             .record(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
     }
 
-    /// Periodically submits the approvals in `folder` if this node is a committee member, and
-    /// reports its progress if it is a candidate. Runs until the task is aborted.
+    /// Runs the task until it is aborted.
     ///
     /// `candidate` is set if this node holds keys that have no seat. It contains the seat that they
     /// are meant for, and the keys.
@@ -119,11 +113,6 @@ impl SeatService {
         }
     }
 
-    /// Reads the approvals in `folder`, deletes the obsolete ones, and passes the rest to the core
-    /// unless they have to wait for a candidate.
-    ///
-    /// `succession` has the shard's committees so far, `present` its current rules and budgets, and
-    /// `decided` its newest decided epoch.
     async fn submit_approvals(
         &self,
         folder: &Approvals,
@@ -155,8 +144,6 @@ impl SeatService {
         }
     }
 
-    /// Returns why a change has to wait, or `None` if it may proceed. A seat change waits until its
-    /// candidate is running and has caught up.
     fn reason_to_wait(&self, change: &Reconfiguration) -> Option<String> {
         let Reconfiguration::Seat(change) = change else { return None };
         let has_new_key = |found: &Candidate| {
@@ -175,8 +162,7 @@ impl SeatService {
     }
 
     /// Sends the committee a progress report as a candidate for the seat `node`. No report is sent
-    /// if the keys in `secrets` hold that seat or have held it. In either case, the node's status
-    /// gets a text that tells the operator whether the keys await, hold or have lost the seat.
+    /// if the keys in `secrets` hold that seat or have held it.
     async fn report_candidacy(
         &self,
         node: NodeId,
@@ -221,9 +207,7 @@ impl SeatService {
     }
 }
 
-/// Returns why an approval can no longer take effect, or `None` if it still can. The other
-/// arguments are the shard's committees so far, its current rules and budgets, and its newest
-/// decided epoch.
+/// Returns why an approval can no longer take effect, or `None` if it still can.
 fn obsolete_reason(
     approval: &Approval,
     succession: &Succession,
@@ -252,7 +236,6 @@ fn obsolete_reason(
             Some("the key has its seat".to_owned())
         }
         Reconfiguration::Seat(change) => {
-            // Check whether the change would still yield a valid next committee.
             succession.after(change, decided).err().map(|error| error.to_string())
         }
     }

@@ -1,9 +1,6 @@
 //! Reads and writes snapshot files, which hold a shard's state at one cut. State sync downloads
 //! into such a file, and operators export and import them.
 //!
-//! A snapshot's *head* holds the cut's certified header and the small parts of the state. The
-//! accounts and the objects' key-value pairs follow in *chunks*, each with a Merkle proof.
-//!
 //! ```text
 //! file   = "smt-snapshot 1\n\0" · record …
 //! record = tag u8 · length u32 LE · body
@@ -11,18 +8,18 @@
 //!
 //! | tag | body |
 //! | --- | --- |
-//! | 1 | The canonical [`Head`]. There is exactly one, directly after the hand-overs. |
+//! | 1 | The canonical [`Manifest`]. There is exactly one, directly after the hand-overs. |
 //! | 2 | A canonical [`StateChunk`] with accounts or with objects' key-value pairs. Chunks may come in any order. |
 //! | 3 | A canonical [`Outbox`]. There is one for each shard that has ever been sent credits, after all chunks. |
 //! | 4 | The end record, with the number of preceding records as u32 LE. |
-//! | 5 | A canonical [`HandOver`]. The shard's hand-overs from genesis to the head's committee come first, oldest first. |
+//! | 5 | A canonical [`HandOver`]. The shard's hand-overs from genesis to the manifest's committee come first, oldest first. |
 //! | 6 | A canonical [`Stretch`] with consecutive parcels of the preceding outbox. An outbox's records go from its newest parcels to its oldest. |
 //!
-//! Records have no checksums, because each is verified against the head, and the head against its
-//! committee's signatures. While a state is being fetched, the file has no end record, and a
-//! partial last record is removed after a crash.
+//! Records have no checksums, because each is verified against the manifest, and the manifest
+//! against its committee's signatures. While a state is being fetched, the file has no end record,
+//! and a partial last record is removed after a crash.
 
-use smt_ledger::snapshot::{Head, MAX_CHUNK_BYTES, MAX_HEAD_BYTES, Outbox, StateChunk};
+use smt_ledger::snapshot::{MAX_CHUNK_BYTES, MAX_MANIFEST_BYTES, Manifest, Outbox, StateChunk};
 use smt_types::credit::Stretch;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
@@ -34,14 +31,13 @@ use std::path::{Path, PathBuf};
 /// The first bytes of a snapshot, which include the format's version.
 const MAGIC: &[u8; 16] = b"smt-snapshot 1\n\0";
 
-/// Maximum size of a record's body, in bytes.
 const BODY_BYTES_MAX: usize = 320 << 20;
 
 /// A record of a snapshot file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
     /// The state without its accounts, objects and credits.
-    Head(Box<Head>),
+    Manifest(Box<Manifest>),
     /// A chunk of accounts, or of objects' key-value pairs.
     Chunk(StateChunk),
     /// The outbox for another shard.
@@ -97,10 +93,9 @@ pub enum FileError {
 }
 
 impl Part {
-    /// Returns the record's tag and its encoded body.
     fn encode(&self) -> (u8, Vec<u8>) {
         match self {
-            Part::Head(head) => (1, head.to_bytes()),
+            Part::Manifest(manifest) => (1, manifest.to_bytes()),
             Part::Chunk(chunk) => (2, chunk.to_bytes()),
             Part::Outbox(outbox) => (3, outbox.to_bytes()),
             Part::Parcels(stretch) => (6, stretch.to_bytes()),
@@ -109,10 +104,10 @@ impl Part {
         }
     }
 
-    /// Decodes a record from its tag and body. The error is `None` if the tag is unknown.
+    /// The error is `None` if the tag is unknown.
     fn decode(tag: u8, body: &[u8]) -> Result<Part, Option<DecodeError>> {
         match tag {
-            1 => Ok(Part::Head(Box::new(Head::from_bytes(body, MAX_HEAD_BYTES)?))),
+            1 => Ok(Part::Manifest(Box::new(Manifest::from_bytes(body, MAX_MANIFEST_BYTES)?))),
             2 => Ok(Part::Chunk(StateChunk::from_bytes(body, MAX_CHUNK_BYTES)?)),
             3 => Ok(Part::Outbox(Box::new(Outbox::from_bytes(body, MAX_MESSAGE_BYTES)?))),
             4 => Ok(Part::End(u32::from_bytes(body, 4)?)),
@@ -123,7 +118,6 @@ impl Part {
     }
 }
 
-/// Extracts the format's version from a file's first bytes, if they are those of a snapshot.
 fn version(magic: &[u8]) -> Option<u32> {
     str::from_utf8(magic).ok()?.strip_prefix("smt-snapshot ")?.lines().next()?.parse().ok()
 }
@@ -132,9 +126,7 @@ fn version(magic: &[u8]) -> Option<u32> {
 pub struct Reader {
     file: PathBuf,
     input: BufReader<File>,
-    /// The byte offset of the next record.
     at: u64,
-    /// The number of records read so far.
     count: u32,
 }
 
@@ -163,19 +155,19 @@ impl Reader {
         }
     }
 
-    /// Reads the hand-overs and the head with which a snapshot begins. Returns `None` if the file
-    /// begins with anything else.
+    /// Reads the hand-overs and the manifest with which a snapshot begins. Returns `None` if the
+    /// file begins with anything else.
     ///
     /// # Errors
     /// [`FileError`].
-    pub fn beginning(&mut self) -> Result<Option<(Vec<HandOver>, Head)>, FileError> {
+    pub fn beginning(&mut self) -> Result<Option<(Vec<HandOver>, Manifest)>, FileError> {
         let mut hand_overs = Vec::new();
         loop {
             match self.part()? {
                 Some(Part::HandOver(hand_over)) if hand_overs.len() < MAX_HAND_OVERS => {
                     hand_overs.push(*hand_over)
                 }
-                Some(Part::Head(head)) => return Ok(Some((hand_overs, *head))),
+                Some(Part::Manifest(manifest)) => return Ok(Some((hand_overs, *manifest))),
                 _ => return Ok(None),
             }
         }
@@ -196,8 +188,8 @@ impl Reader {
         let file = || self.file.clone();
         let torn = FileError::Torn { file: file(), bytes: self.at };
         let damaged = |source| FileError::Damaged { file: file(), at: self.at, source };
-        let mut head = [0u8; 5];
-        match read_up_to(&mut self.input, &mut head) {
+        let mut manifest = [0u8; 5];
+        match read_up_to(&mut self.input, &mut manifest) {
             Ok(0) => return Ok(None),
             Ok(5) => {}
             Ok(_) => return Err(torn),
@@ -205,7 +197,7 @@ impl Reader {
                 return Err(FileError::Io { operation: "reading", file: file(), source });
             }
         }
-        let [tag, length @ ..] = head;
+        let [tag, length @ ..] = manifest;
         let length = u32::from_le_bytes(length);
         if usize::try_from(length).map_or(true, |length| length > BODY_BYTES_MAX) {
             return Err(damaged(None));
@@ -264,7 +256,6 @@ fn read_up_to(input: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
 pub struct Writer {
     file: PathBuf,
     output: BufWriter<File>,
-    /// The number of records in the file.
     count: u32,
 }
 
@@ -281,23 +272,23 @@ impl Writer {
         Ok(Writer { file: file.to_owned(), output, count: 0 })
     }
 
-    /// Creates a snapshot and writes its hand-overs and `head`. `hand_overs` are the shard's
-    /// hand-overs from genesis on, and those later than `head` are left out.
+    /// Creates a snapshot and writes its hand-overs and `manifest`. `hand_overs` are the shard's
+    /// hand-overs from genesis on, and those later than `manifest` are left out.
     ///
     /// # Errors
     /// [`FileError::Io`].
     pub fn begin<'a>(
         file: &Path,
         hand_overs: impl Iterator<Item = &'a HandOver>,
-        head: &Head,
+        manifest: &Manifest,
     ) -> Result<Writer, FileError> {
         let mut writer = Writer::create(file)?;
         for hand_over in hand_overs
-            .filter(|hand_over| hand_over.header.epoch <= head.opening.certified.header.epoch)
+            .filter(|hand_over| hand_over.header.epoch <= manifest.opening.certified.header.epoch)
         {
             writer.append(&Part::HandOver(Box::new(hand_over.clone())))?;
         }
-        writer.append(&Part::Head(Box::new(head.clone())))?;
+        writer.append(&Part::Manifest(Box::new(manifest.clone())))?;
         Ok(writer)
     }
 

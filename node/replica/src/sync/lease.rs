@@ -1,8 +1,8 @@
 //! Limits how long a replica keeps the state of one cut available for state sync.
 //!
-//! A node that downloads the state is called a *reader*. It *books* a cut by asking the replica to
-//! keep that cut's state. This costs memory, so the replica keeps only one cut at a time, and only
-//! for a limited time, the *lease*.
+//! A reader is a node that downloads the state. It books a cut by asking the replica to keep that
+//! cut's state. This costs memory, so the replica keeps only one cut at a time, and only for the
+//! time of a [`Lease`].
 //!
 //! A replica cannot tell an honest reader from an attacker, so the same two rules apply to all
 //! readers:
@@ -21,25 +21,21 @@ const BASE_DURATION_US: u64 = 120_000_000;
 /// download the state at this speed is added to the lease's maximum duration.
 const BYTES_PER_US: u64 = 2;
 
-/// The lease on one cut's state. All times are in microseconds.
+/// A *lease*: the limited time for which a replica keeps one cut's state. All times are in
+/// microseconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lease {
-    /// When the lease began.
     since: u64,
-    /// The lease's maximum duration.
     duration_us: u64,
-    /// When the cut was last requested.
     asked_at: u64,
 }
 
 impl Lease {
-    /// Starts a lease at `now` for a state of `bytes` bytes.
     pub(crate) fn new(now: u64, bytes: usize) -> Lease {
         let fetch_us = u64::try_from(bytes).unwrap_or(u64::MAX) / BYTES_PER_US;
         Lease { since: now, duration_us: BASE_DURATION_US.saturating_add(fetch_us), asked_at: now }
     }
 
-    /// Records that a reader has requested a part of the state.
     pub(crate) fn record_request(&mut self, now: u64) {
         self.asked_at = now;
     }
@@ -51,7 +47,6 @@ impl Lease {
         now < self.asked_at.saturating_add(self.duration_us / 8)
     }
 
-    /// Returns whether the maximum duration is over, or half of it has passed without a request.
     pub(crate) fn has_ended(&self, now: u64) -> bool {
         now >= self
             .since
@@ -62,10 +57,10 @@ impl Lease {
     /// Estimates when the last reader will have stored the state and caught up with the shard.
     /// Until then, the replica must not prune the later cuts.
     ///
-    /// The shard moves on while the reader downloads and stores the state. Call that time the
-    /// *lag*. It lasts until the last request, plus an allowance for storing. A reader that
-    /// executes cuts 1.5 times as fast as the shard decides them needs 2 * lag to close the gap. So
-    /// it has caught up 3 * lag after the lease began.
+    /// The shard moves on while the reader downloads and stores the state. Call that time the lag.
+    /// It lasts until the last request, plus an allowance for storing. A reader that executes cuts
+    /// 1.5 times as fast as the shard decides them needs 2 * lag to close the gap. So it has caught
+    /// up 3 * lag after the lease began.
     pub(crate) fn caught_up_by(&self) -> u64 {
         let lag_us = self.asked_at.saturating_sub(self.since).saturating_add(self.duration_us / 8);
         self.since.saturating_add(lag_us.saturating_mul(3))

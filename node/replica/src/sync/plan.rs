@@ -1,26 +1,23 @@
 //! Plans the requests with which a replica that is far behind fetches its shard's state from its
-//! peers. The plan uses no clock, network or disk. Its caller, the `search` module, sends the
-//! requests and reports the answers.
+//! peers. The plan uses no clock, network or disk.
 //!
-//! A peer serves the state of only one cut at a time, which it is said to *hold*. A peer's *status*
-//! (`Standing`) consists of its newest cut, the oldest cut that it still stores, and the cut that
-//! it holds. The plan has four stages:
+//! A peer [holds](super::serve) the state of only one cut at a time. The plan has four stages:
 //!
-//! 1. *Survey*: ask all replicas of the shard for their status. If the shard is only slightly
-//!    ahead, stop here, because the replica can catch up cut by cut.
-//! 2. *Book*: ask all replicas to hold the same future cut, so that several offer the same state.
+//! 1. **Survey**: ask all replicas of the shard for their status, a [`Standing`]. If the shard is
+//!    only slightly ahead, stop here, because the replica can catch up cut by cut.
+//! 2. **Book**: ask all replicas to hold the same future cut, so that several offer the same state.
 //!    If that cut never comes, they hold their newest cut. This stage is skipped if enough replicas
 //!    already hold the same recent cut.
-//! 3. *Head*: fetch the cut's *head*, which contains its certified header.
-//! 4. *Fetch*: fetch the accounts and objects in *chunks*, spread over all replicas that hold the
-//!    cut. Each chunk is verified against the header. If no replica holds the cut any more, start
-//!    again at stage 1.
+//! 3. **Manifest**: fetch the cut's [`Manifest`](smt_ledger::snapshot::Manifest), which contains
+//!    its certified header.
+//! 4. **Fetch**: fetch the accounts and objects in chunks, spread over all replicas that hold the
+//!    cut. If no replica holds the cut any more, start again at stage 1.
 //!
-//! Accounts and objects are in two tries. Each trie's key space is split into *ranges*, which are
+//! Accounts and objects are in two tries. Each trie's key space is split into ranges, which are
 //! fetched in parallel. A range is read from left to right with one request at a time, and each
-//! answer tells where the next chunk starts. The *coverage* records which parts have arrived.
+//! answer tells where the next chunk starts.
 //!
-//! A head can be signed by a committee that this replica does not know yet, in which case its
+//! A manifest can be signed by a committee that this replica does not know yet, in which case its
 //! sender is asked for hand-overs. Conversely, a state is abandoned if its committee turns out to
 //! have been replaced at a later epoch.
 //!
@@ -56,18 +53,15 @@ const BOOKED_AHEAD: u64 = 2;
 
 /// A time or duration in milliseconds.
 pub type Time = u64;
-/// The interval between two status or booking requests to one replica.
 const POLL_INTERVAL: Time = 100;
 /// How long to wait for the other replicas once the first has answered or holds the booked cut. It
 /// is also the interval between status requests in the fetch stage.
 const GRACE: Time = 700;
-/// The time after which an unsuccessful booking is abandoned.
 const BOOKING_TIMEOUT: Time = 20_000;
 /// The initial backoff for a replica that did not answer. It doubles with each failure, up to
 /// sixteen times this.
 const BACKOFF_MIN: Time = 500;
 
-/// Maximum number of concurrent requests for chunks to one replica.
 const ASKS_PER_PEER: usize = 2;
 /// The number of key trits that select a range. Three trits split each trie into 27 ranges.
 const RANGE_TRITS: u8 = 3;
@@ -88,8 +82,8 @@ pub enum Event {
     /// The state must be fetched: a certified header proves a cut that the replica cannot reach by
     /// itself.
     Far,
-    /// The head of a cut has arrived, and its chunks are being fetched. Any chunks from before this
-    /// event are obsolete.
+    /// The manifest of a cut has arrived, and its chunks are being fetched. Any chunks from before
+    /// this event are obsolete.
     Began,
     /// A verified chunk.
     Chunk(StateChunk),
@@ -101,25 +95,17 @@ pub enum Event {
     Unusable(SnapshotError),
 }
 
-/// What the plan knows about one replica.
 #[derive(Debug, Default)]
 struct Peer {
     is_connected: bool,
-    /// The peer's last reported status.
     standing: Option<Standing>,
-    /// When the peer's status was last requested.
     polled_at: Option<Time>,
-    /// The number of requests in flight to the peer.
     requests: usize,
-    /// The number of failures since the peer last delivered a head or a chunk.
     failures: u32,
-    /// How often the peer's cut was chosen although all its holders could be Byzantine.
+    /// How often the peer's cut was chosen although all its sources could be Byzantine.
     turns: u32,
-    /// The end of the current backoff.
     paused_until: Time,
-    /// The speed of the peer's last chunk in bytes per second, if it has sent one in this window.
     speed: Option<u64>,
-    /// Whether the peer has sent invalid data.
     is_excluded: bool,
     /// Whether the peer has referred to an unknown committee, and so should be asked for
     /// hand-overs.
@@ -127,7 +113,6 @@ struct Peer {
 }
 
 impl Peer {
-    /// Backs off from a peer that did not answer, or did not deliver what it had announced.
     fn fail(&mut self, now: Time) {
         self.paused_until =
             now.saturating_add(BACKOFF_MIN.saturating_mul(1 << self.failures.min(4)));
@@ -135,12 +120,10 @@ impl Peer {
         self.speed = Some(self.speed.unwrap_or(0) / 8);
     }
 
-    /// Returns whether a request can be sent to the peer now.
     fn is_available(&self, now: Time) -> bool {
         self.is_connected && !self.is_excluded && self.paused_until <= now
     }
 
-    /// Returns whether the peer has reported that it holds the cut of `epoch`.
     fn holds(&self, epoch: Epoch) -> bool {
         self.standing.is_some_and(|standing| standing.held == Some(epoch))
     }
@@ -153,7 +136,6 @@ impl Peer {
     }
 }
 
-/// The stage that the plan is in.
 #[derive(Debug)]
 enum Stage {
     /// Asking all replicas for their status. The value is the time of the first answer.
@@ -161,25 +143,19 @@ enum Stage {
     /// Waiting for replicas to hold a cut. The values are the booked epoch, the time of the
     /// booking, and the time at which a replica first held the cut.
     Book(Epoch, Time, Option<Time>),
-    /// Requesting the head of this cut.
-    Head(Epoch),
-    /// Requesting chunks.
+    Manifest(Epoch),
     Fetch,
     Done,
 }
 
 /// The state machine that fetches one state. The module documentation describes its stages.
 pub struct Plan<'a> {
-    /// This replica's newest cut.
     own: Epoch,
-    /// Whether to fetch a later state even if the shard is only slightly ahead.
     is_forced: bool,
-    /// The shard's committees since genesis, as far as they are known.
     succession: Succession,
     checker: &'a dyn Checker,
     peers: BTreeMap<NodeId, Peer>,
     stage: Stage,
-    /// The head of the state being fetched, and which parts of the state have arrived.
     coverage: Option<Coverage>,
     /// The ranges with a request in flight, each with the requested path and the time of the
     /// request.
@@ -251,7 +227,7 @@ impl<'a> Plan<'a> {
     /// hand-over.
     fn drop_closed(&mut self) {
         let is_superseded = |coverage: &Coverage| {
-            let header = &coverage.head().opening.certified.header;
+            let header = &coverage.manifest().opening.certified.header;
             self.succession
                 .hand_over_after(header.epoch)
                 .is_some_and(|hand_over| hand_over.header != *header)
@@ -261,7 +237,7 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Returns the head and the progress of the state being fetched.
+    /// Returns the manifest and the progress of the state being fetched.
     #[must_use]
     pub fn coverage(&self) -> Option<&Coverage> {
         self.coverage.as_ref()
@@ -288,7 +264,6 @@ impl<'a> Plan<'a> {
         peers.into_iter().map(|(node, _)| *node).collect()
     }
 
-    /// Returns the replicas that are connected and have sent nothing invalid.
     fn usable(&self) -> impl Iterator<Item = (&NodeId, &Peer)> {
         self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_excluded)
     }
@@ -296,7 +271,6 @@ impl<'a> Plan<'a> {
     /// Returns the requests to send now, and goes back to the survey if the current stage is stuck.
     /// The caller must report the outcome of each request with [`Plan::answered`].
     pub fn next(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
-        // First ask any peer that knows a newer committee for the hand-overs after our newest one.
         if let Some((node, peer)) = self.peers.iter_mut().find(|(_, peer)| peer.knows_more) {
             (peer.knows_more, peer.requests) = (false, peer.requests.saturating_add(1));
             let newest = self.succession.newest();
@@ -312,16 +286,16 @@ impl<'a> Plan<'a> {
                 }
                 self.ask_all(now, &Ask::Hold(epoch))
             }
-            Stage::Head(epoch) => {
+            Stage::Manifest(epoch) => {
                 let free = self.peers.iter_mut().find(|(_, peer)| {
                     peer.is_available(now) && peer.holds(epoch) && peer.requests == 0
                 });
                 if let Some((node, peer)) = free {
                     peer.requests = 1;
-                    return vec![(*node, Ask::Head(epoch))];
+                    return vec![(*node, Ask::Manifest(epoch))];
                 }
                 // Go back to the first stage if no request is pending and we are backing off from
-                // every holder of the cut.
+                // every source of the cut.
                 if !self
                     .peers
                     .values()
@@ -341,8 +315,6 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Returns the request `ask` for each available replica that has no request in flight and was
-    /// not polled within `POLL_INTERVAL`, and marks these requests as sent.
     fn ask_all(&mut self, now: Time, ask: &Ask) -> Vec<(NodeId, Ask)> {
         let mut requests = Vec::new();
         for (node, peer) in
@@ -356,14 +328,13 @@ impl<'a> Plan<'a> {
         requests
     }
 
-    /// Enters the fetch stage and starts measuring its speed.
     fn begin_fetch(&mut self, now: Time) {
         (self.stage, self.window) = (Stage::Fetch, (now, 0));
     }
 
-    /// Checks the fetch's speed at the end of each measuring window, and returns whether to abandon
-    /// the cut. It is abandoned if it arrives too slowly, all replicas that hold it could be
-    /// Byzantine, and other replicas are available. We then also back off from those holders.
+    /// Returns whether to abandon the cut. It is abandoned if it arrives too slowly, all replicas
+    /// that hold it could be Byzantine, and other replicas are available. We then also back off
+    /// from those sources.
     fn abandon_if_slow(&mut self, now: Time) -> bool {
         let (since, bytes) = self.window;
         if now < since.saturating_add(WINDOW) {
@@ -386,8 +357,6 @@ impl<'a> Plan<'a> {
         gives_up
     }
 
-    /// Returns the next requests for chunks, spread over the replicas that hold the cut, and status
-    /// requests for the other replicas.
     fn ask_chunks(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
         let Some(coverage) = &self.coverage else { return Vec::new() };
         let (epoch, ranked) = (epoch_of(coverage), self.ranked());
@@ -424,8 +393,8 @@ impl<'a> Plan<'a> {
             }
         }
         if self.ranges.is_empty() && self.sources().is_empty() {
-            // No replica holds the cut, so survey again. Keep the chunks so far, because a replica
-            // that we are backing off from could still hold the cut.
+            // No replica holds the cut. Keep the chunks so far, because a replica that we are
+            // backing off from could still hold it.
             self.stage = Stage::Survey(None);
         }
         requests.append(&mut others);
@@ -444,7 +413,6 @@ impl<'a> Plan<'a> {
     ) -> Vec<Event> {
         let Some(peer) = self.peers.get_mut(&from) else { return Vec::new() };
         peer.requests = peer.requests.saturating_sub(1);
-        // If the request was for a chunk, free its range and find out when it was sent.
         let is_answered = |(of, _): &(Tree, u8), (asked, _): &mut (KeyPath, Time)| {
             matches!(
                 ask,
@@ -454,7 +422,6 @@ impl<'a> Plan<'a> {
         let asked_at =
             self.ranges.extract_if(.., is_answered).last().map_or(now, |(_, (_, since))| since);
         if peer.is_excluded {
-            // The replica was excluded for invalid data while this request was in flight.
             return Vec::new();
         }
         let answer = match outcome {
@@ -469,16 +436,17 @@ impl<'a> Plan<'a> {
                 peer.standing = Some(standing);
                 self.advance_stage(now)
             }
-            (Ask::Head(epoch), Answer::Head(head)) => {
-                let is_asked = head.opening.certified.header.epoch == *epoch;
-                let is_awaited = matches!(self.stage, Stage::Head(awaited) if awaited == *epoch);
-                match head.verify(&self.succession, self.checker) {
-                    // Several replicas may have been asked for the head. A late answer must not
+            (Ask::Manifest(epoch), Answer::Manifest(manifest)) => {
+                let is_asked = manifest.opening.certified.header.epoch == *epoch;
+                let is_awaited =
+                    matches!(self.stage, Stage::Manifest(awaited) if awaited == *epoch);
+                match manifest.verify(&self.succession, self.checker) {
+                    // Several replicas may have been asked for the manifest. A late answer must not
                     // discard the chunks that have arrived since the first one.
                     Ok(()) if is_asked && !is_awaited => Vec::new(),
                     Ok(()) if is_asked => {
                         peer.failures = 0;
-                        self.coverage = Some(Coverage::new(*head));
+                        self.coverage = Some(Coverage::new(*manifest));
                         self.begin_fetch(now);
                         let mut events = vec![Event::Far, Event::Began];
                         events.extend(self.completion());
@@ -488,8 +456,8 @@ impl<'a> Plan<'a> {
                         from,
                         "a snapshot of another epoch than requested".to_owned(),
                     ),
-                    // The head's committee is not known here yet, or has been replaced. The peer
-                    // may be honest in both cases.
+                    // The manifest's committee is not known here yet, or has been replaced. The
+                    // peer may be honest in both cases.
                     Err(error @ (SnapshotError::Unknown(_) | SnapshotError::Closed(_))) => {
                         peer.fail(now);
                         peer.knows_more = matches!(error, SnapshotError::Unknown(_));
@@ -501,13 +469,12 @@ impl<'a> Plan<'a> {
             }
             (Ask::Chunk(epoch, tree, path), Answer::Chunk(chunk)) => {
                 let asked = KeyPath::from_bytes(path).map(|path| (*tree, path));
-                // Ignore a chunk of a cut that is no longer being fetched.
                 let Some(coverage) =
                     self.coverage.as_mut().filter(|coverage| epoch_of(coverage) == *epoch)
                 else {
                     return Vec::new();
                 };
-                // Verify the chunk and mark it as arrived. `fresh` counts only its new bytes.
+                // `fresh` counts only the chunk's new bytes.
                 match coverage.take(&chunk, asked).map(|fresh| fresh.bytes()) {
                     Ok(fresh) => {
                         let bytes = u64::try_from(chunk.bytes()).unwrap_or(u64::MAX);
@@ -523,8 +490,6 @@ impl<'a> Plan<'a> {
                     Err(error) => self.exclude_peer(from, error.to_string()),
                 }
             }
-            // These are the requested hand-overs. Verify and add each that our newest committee has
-            // signed, and skip the others.
             (Ask::Follow(_), Answer::Messages(messages)) => {
                 for message in messages {
                     if let Message::HandOver(hand_over) = message
@@ -538,14 +503,13 @@ impl<'a> Plan<'a> {
                 self.drop_closed();
                 Vec::new()
             }
-            (Ask::Head(_), Answer::Gone) => {
+            (Ask::Manifest(_), Answer::Gone) => {
                 // The header may still lack its quorum, or the replica may have released the cut or
                 // never held it. Back off, and ask others in the meantime.
                 peer.fail(now);
                 Vec::new()
             }
             (Ask::Chunk(..), Answer::Gone) => {
-                // The peer no longer holds the cut, so its status is out of date.
                 peer.standing = None;
                 peer.fail(now);
                 Vec::new()
@@ -554,7 +518,6 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Excludes a replica that has sent invalid data, and returns the event that reports it.
     fn exclude_peer(&mut self, node: NodeId, why: String) -> Vec<Event> {
         if let Some(peer) = self.peers.get_mut(&node) {
             peer.is_excluded = true;
@@ -562,7 +525,6 @@ impl<'a> Plan<'a> {
         vec![Event::Dropped(node, why)]
     }
 
-    /// Finishes the plan and returns `Complete` if all chunks have arrived.
     fn completion(&mut self) -> Option<Event> {
         self.coverage.as_ref()?.first_missing().is_none().then(|| {
             self.stage = Stage::Done;
@@ -570,8 +532,6 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// Advances from the survey or booking stage if the statuses reported so far allow it, and
-    /// returns the resulting events.
     fn advance_stage(&mut self, now: Time) -> Vec<Event> {
         let known: Vec<Standing> =
             self.usable().filter_map(|(_, peer)| peer.effective_standing(now)).collect();
@@ -599,7 +559,7 @@ impl<'a> Plan<'a> {
                 }
                 let is_near = self.is_near(newest, oldest);
                 // Byzantine replicas may be the quickest. So if all replicas that support this
-                // verdict could be Byzantine, wait until the others have answered or failed.
+                // conclusion could be Byzantine, wait until the others have answered or failed.
                 let agrees = |standing: &&Standing| {
                     self.is_near(standing.decided, standing.oldest) == is_near
                 };
@@ -641,7 +601,7 @@ impl<'a> Plan<'a> {
                 // syncing node has booked.
                 let is_late = now >= since.saturating_add(BOOKING_TIMEOUT / 2);
                 // Replicas ignore a booking while their held cut is in use. The survey may have
-                // rejected that cut only because too few of its holders were connected yet.
+                // rejected that cut only because too few of its sources were connected yet.
                 let first = known.first().and_then(|standing| standing.held);
                 let is_shared = first.is_some()
                     && count >= all
@@ -653,13 +613,11 @@ impl<'a> Plan<'a> {
             }
             _ => return Vec::new(),
         }
-        // Reaching `Fetch` directly means that we resume a cut whose head an earlier run has
+        // Reaching `Fetch` directly means that we resume a cut whose manifest an earlier run has
         // verified.
         if matches!(self.stage, Stage::Fetch) { vec![Event::Far] } else { Vec::new() }
     }
 
-    /// Returns whether this replica can catch up cut by cut if its peers store the cuts from
-    /// `oldest` to `newest`.
     fn is_near(&self, newest: Epoch, oldest: Epoch) -> bool {
         let near = if self.own == Epoch(0) { NEAR_GENESIS } else { NEAR_EPOCHS };
         let ahead = newest.0.saturating_sub(self.own.0);
@@ -667,13 +625,13 @@ impl<'a> Plan<'a> {
         ahead == 0 || (ahead <= near && peers_have_next_cut)
     }
 
-    /// Selects a held cut to fetch, enters the head or fetch stage for it, and returns whether
+    /// Selects a held cut to fetch, enters the manifest or fetch stage for it, and returns whether
     /// there was such a cut. A partly fetched cut is preferred, and otherwise the recent cut with
-    /// the most holders. `known` has the peers' statuses, and `newest` is the shard's newest epoch.
+    /// the most sources.
     ///
     /// Two kinds of cut are accepted only as a last resort, when `is_late` is set:
     ///
-    /// - A cut with so few holders that all of them could be Byzantine. They could stop serving it
+    /// - A cut with so few sources that all of them could be Byzantine. They could stop serving it
     ///   halfway, so the replicas take turns.
     /// - An old cut, which replicas still hold because other nodes keep fetching it. It leaves many
     ///   epochs to catch up with.
@@ -725,14 +683,13 @@ impl<'a> Plan<'a> {
             .filter(|(epoch, _)| fresh(epoch))
             .max_by_key(|(epoch, count)| (**count, **epoch));
         let Some((epoch, _)) = best else { return false };
-        self.stage = Stage::Head(*epoch);
+        self.stage = Stage::Manifest(*epoch);
         true
     }
 }
 
-/// Returns the epoch of the state being fetched.
 fn epoch_of(coverage: &Coverage) -> Epoch {
-    coverage.head().opening.certified.header.epoch
+    coverage.manifest().opening.certified.header.epoch
 }
 
 /// Returns the first key path in `range` of `tree` that has not been fetched yet, or `None` if the

@@ -1,13 +1,10 @@
-//! Downloads a shard's state from its replicas into a snapshot file. One such download is called a
-//! *search*.
+//! Downloads a shard's state from its replicas into a snapshot file.
 //!
-//! The search first fetches the snapshot's *head*, which contains a cut's certified header. Then it
-//! fetches the accounts and objects in *chunks*. [`super::plan`] chooses these requests, and its
-//! *coverage* tracks which chunks have arrived. Each chunk is verified and written at once, so a
+//! The search first fetches the snapshot's [`Manifest`], and then the accounts and objects in
+//! chunks. [`super::plan`] chooses these requests. Each chunk is verified and written at once, so a
 //! state of any size takes only a few megabytes of memory.
 //!
-//! After the accounts and objects, the search fetches each outbox's *backlog*, the credits that the
-//! destination shard has not consumed yet. They arrive in *stretches* of consecutive parcels.
+//! After the accounts and objects, the search fetches each outbox's [`Backlog`].
 //!
 //! After a crash, the next search reuses the file if the file has all chunks or a replica still
 //! serves the same cut. The file is verified like data from peers.
@@ -19,7 +16,7 @@ use crate::peers::PeerBook;
 use futures::future::{BoxFuture, join_all};
 use smt_consensus::Roster;
 use smt_gossip::SwarmHandle;
-use smt_ledger::snapshot::{Backlog, Coverage, Head, Outbox, SnapshotError, Tree};
+use smt_ledger::snapshot::{Backlog, Coverage, Manifest, Outbox, SnapshotError, Tree};
 use smt_types::credit::Stretch;
 use smt_types::message::NodeId;
 use smt_types::{CachedChecker, Committee, Epoch, ShardAddress, Succession};
@@ -30,17 +27,14 @@ use std::time::{Duration, Instant};
 use tokio::task::{JoinSet, block_in_place};
 use tracing::{info, warn};
 
-/// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum number of rounds in which all replicas are asked for one stretch of credits. The rounds
 /// are a second apart.
 const CREDITS_ROUNDS: usize = 10;
 
-/// The interval at which the plan is polled while no answer arrives.
 const TICK: Duration = Duration::from_millis(25);
 
-/// Interval between progress reports.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Why a search failed.
@@ -85,11 +79,10 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Summarises how much of the state has arrived.
     fn of(coverage: &Coverage) -> Progress {
         let [accounts, rows] = Tree::ALL.map(|tree| coverage.count(tree));
         Progress {
-            epoch: coverage.head().opening.certified.header.epoch,
+            epoch: coverage.manifest().opening.certified.header.epoch,
             accounts,
             rows,
             percent: coverage.percent(),
@@ -119,7 +112,6 @@ pub struct Search {
     pub is_for_seat: bool,
 }
 
-/// A finished request: the replica that was asked, the request, and its answer or error.
 type Asked = (NodeId, Ask, Result<Answer, String>);
 
 impl Search {
@@ -143,8 +135,6 @@ impl Search {
         Box::pin(self.fetch(own, is_forced, file, report))
     }
 
-    /// Implements `run`. It resumes from the file if possible. Then it sends the plan's requests,
-    /// feeds the answers back, and writes each verified chunk, until the state is complete.
     async fn fetch(
         &self,
         own: Epoch,
@@ -172,7 +162,6 @@ impl Search {
         loop {
             plan.connected(&self.peers());
             if let Some(known) = self.roster.of(node.shard) {
-                // Pass on any hand-overs that the node has learnt in the meantime.
                 plan.learn(&known);
             }
             for (to, ask) in plan.next(now()) {
@@ -185,11 +174,8 @@ impl Search {
             let Ok((from, ask, outcome)) = answer else { continue };
             for event in block_in_place(|| plan.answered(now(), from, &ask, outcome)) {
                 match event {
-                    // The node can catch up cut by cut.
                     Event::Near => return Ok(None),
-                    // A certified header proves that the node needs a state.
                     Event::Far => report(Step::Needed),
-                    // The head of a cut has arrived, which makes any earlier chunks obsolete.
                     Event::Began => output = self.begin(&plan, file)?,
                     Event::Chunk(chunk) => {
                         if let Some(writer) = &mut output {
@@ -204,7 +190,6 @@ impl Search {
                             "a peer has sent invalid data of the state and is not asked again"
                         );
                     }
-                    // The state has rules that this release does not support.
                     Event::Unusable(error) => return Err(error.into()),
                     Event::Complete => {
                         let Some((coverage, writer)) = plan.coverage().zip(output) else {
@@ -217,8 +202,14 @@ impl Search {
                             ms = now(),
                             "received all accounts and objects"
                         );
-                        self.finish(coverage.head(), plan.succession(), &checker, writer, report)
-                            .await?;
+                        self.finish(
+                            coverage.manifest(),
+                            plan.succession(),
+                            &checker,
+                            writer,
+                            report,
+                        )
+                        .await?;
                         return Ok(Some(progress));
                     }
                 }
@@ -232,21 +223,17 @@ impl Search {
         }
     }
 
-    /// Starts a new snapshot file with the hand-overs and the head that the plan has just verified.
-    /// Returns `None` if the plan has no head.
     fn begin(&self, plan: &Plan<'_>, file: &Path) -> Result<Option<Writer>, SearchError> {
-        let Some(head) = plan.coverage().map(Coverage::head) else { return Ok(None) };
-        let (node, epoch) = (self.node, head.opening.certified.header.epoch.0);
+        let Some(manifest) = plan.coverage().map(Coverage::manifest) else { return Ok(None) };
+        let (node, epoch) = (self.node, manifest.opening.certified.header.epoch.0);
         let from: Vec<String> = plan.sources().iter().map(ToString::to_string).collect();
         info!(%node, epoch, ?from, "fetching the state of a certified cut");
-        Ok(Some(Writer::begin(file, plan.succession().hand_overs(), head)?))
+        Ok(Some(Writer::begin(file, plan.succession().hand_overs(), manifest)?))
     }
 
-    /// Fetches and writes the credits that other shards have not consumed, newest first, and then
-    /// completes the file.
     async fn finish(
         &self,
-        head: &Head,
+        manifest: &Manifest,
         succession: &Succession,
         checker: &CachedChecker,
         mut writer: Writer,
@@ -254,8 +241,8 @@ impl Search {
     ) -> Result<(), SearchError> {
         let (mut spent, mut reported) = (BTreeMap::new(), Instant::now());
         let liars = liars_assumed(succession.newest(), self.is_for_seat);
-        for outbox in self.outboxes(head, succession, checker).await? {
-            let mut backlog = block_in_place(|| outbox.verify(head, succession, checker))?;
+        for outbox in self.outboxes(manifest, succession, checker).await? {
+            let mut backlog = block_in_place(|| outbox.verify(manifest, succession, checker))?;
             block_in_place(|| writer.append(&Part::Outbox(Box::new(outbox))))?;
             while let missing = backlog.missing()
                 && !missing.is_empty()
@@ -292,12 +279,12 @@ impl Search {
     /// replicas are asked, and `believed_consumed` chooses among their answers.
     async fn outboxes(
         &self,
-        head: &Head,
+        manifest: &Manifest,
         succession: &Succession,
         checker: &CachedChecker,
     ) -> Result<Vec<Outbox>, SearchError> {
-        // The head has one *link* for each adjacent shard, which counts the credits sent there.
-        let used: Vec<_> = head.opening.links.0.iter().filter(|link| link.sent.count > 0).collect();
+        let used: Vec<_> =
+            manifest.opening.channels.0.iter().filter(|link| link.sent.count > 0).collect();
         if used.is_empty() {
             return Ok(Vec::new());
         }
@@ -317,8 +304,9 @@ impl Search {
             let claims = claimed.iter().map(|outbox| outbox.consumed).collect();
             let consumed = believed_consumed(claims, lists.len(), needed)
                 .ok_or(SearchError::Credits(destination))?;
-            let valid =
-                claimed.iter().filter(|outbox| outbox.verify(head, succession, checker).is_ok());
+            let valid = claimed
+                .iter()
+                .filter(|outbox| outbox.verify(manifest, succession, checker).is_ok());
             let newest = valid
                 .filter_map(|outbox| outbox.shown_by.as_ref())
                 .max_by_key(|shown| shown.header.epoch);
@@ -328,7 +316,7 @@ impl Search {
     }
 
     /// Fetches and verifies the next stretch of a backlog. Returns `None` if enough replicas answer
-    /// that they do not have it. Up to `liars` replicas can be Byzantine.
+    /// that they do not have it.
     ///
     /// `spent` tracks the total time that each replica has taken to answer. The replica with the
     /// lowest total is asked first, so that a slow replica gets few requests.
@@ -351,7 +339,6 @@ impl Search {
                 let total = spent.entry(*peer).or_default();
                 *total = total.saturating_add(started.elapsed());
                 match answer {
-                    // `take` verifies the stretch, and removes its credits from the missing ones.
                     Ok(Answer::Parcels(stretch)) if backlog.take(&stretch).is_ok() => {
                         return Ok(Some(stretch));
                     }
@@ -370,8 +357,6 @@ impl Search {
         if is_denied { Ok(None) } else { Err(SearchError::Credits(backlog.destination())) }
     }
 
-    /// Sends a request to the replica `to`. The future returns the replica, the request and the
-    /// decoded answer, which is not verified yet.
     pub(crate) fn ask(&self, to: NodeId, ask: Ask) -> impl Future<Output = Asked> + Send + use<> {
         let (swarm, peer_book) = (self.swarm.clone(), self.peer_book.clone());
         async move {
@@ -388,7 +373,6 @@ impl Search {
         }
     }
 
-    /// Returns the other connected replicas of the shard.
     fn peers(&self) -> Vec<NodeId> {
         let connected = self.swarm.connected();
         let nodes = connected.iter().filter_map(|peer| self.peer_book.node(peer));
@@ -422,9 +406,6 @@ fn believed_consumed(mut claims: Vec<u64>, answers: usize, needed: usize) -> Opt
     (answers >= needed).then_some(median.min(confirmed))
 }
 
-/// Resumes the fetch of an earlier run if its state is later than `own`. Returns what has been
-/// fetched, and a writer positioned after the last valid chunk. The file's hand-overs are added to
-/// `succession`.
 fn resume_from_file(
     file: &Path,
     own: Epoch,
@@ -432,17 +413,19 @@ fn resume_from_file(
     checker: &CachedChecker,
 ) -> Option<(Coverage, Writer)> {
     let mut reader = Reader::open(file).ok()?;
-    let (hand_overs, head) = reader.beginning().ok()??;
+    let (hand_overs, manifest) = reader.beginning().ok()??;
     for hand_over in hand_overs.iter().skip(succession.hand_overs().count()) {
         succession.push(hand_over, checker).ok()?;
     }
-    if head.opening.certified.header.epoch <= own || head.verify(succession, checker).is_err() {
+    if manifest.opening.certified.header.epoch <= own
+        || manifest.verify(succession, checker).is_err()
+    {
         return None;
     }
-    let mut coverage = Coverage::new(head);
+    let mut coverage = Coverage::new(manifest);
     let (mut at, mut count) = (reader.at(), reader.count());
     while let Ok(Some(Part::Chunk(chunk))) = reader.part() {
-        // Verify the chunk and mark it as arrived. With `None`, it may cover any part of the state.
+        // With `None`, the chunk may cover any part of the state.
         if coverage.take(&chunk, None).is_err() {
             break;
         }

@@ -1,19 +1,19 @@
-//! The serving side of state sync. It lets other nodes (*readers*) download the state of one cut
+//! The serving side of state sync. It lets other nodes, the readers, download the state of one cut
 //! while this replica goes on executing later cuts.
 //!
 //! To *hold* a cut, the running ledger keeps its accounts and objects as they were at that cut.
 //! Only one cut is held at a time, so a reader that comes later uses the cut that is already held.
 //!
-//! A reader *books* a future epoch at several replicas, so that they all hold the same cut. That
+//! A reader books a future epoch at several replicas, so that they all hold the same cut. That
 //! epoch may never come, because the shard may need the reader's own vote for its next cut. In that
 //! case the replicas hold their newest cut instead.
 //!
-//! The cut is released when its time limit, the [`Lease`], ends. It is also released when it takes
-//! too much memory, or when its committee has been replaced.
+//! The cut is released when its [`Lease`] ends, when it takes too much memory, or when its
+//! committee has been replaced.
 
 use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
-use smt_consensus::{Column, Reader as _, Replica, links, stored};
+use smt_consensus::{Column, Reader as _, Replica, channels, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Held, Outbox};
 use smt_store::disk::Disk;
@@ -25,27 +25,22 @@ use std::thread::{Builder, JoinHandle};
 /// as stalled. The newest cut is then held instead of the booked cut.
 const STALL_US: u64 = 2_000_000;
 
-/// How many epochs ahead a cut may be booked.
 const AHEAD_MAX: u64 = 16;
 
 /// The size of a credit without a memo, in bytes.
 const CREDIT_BYTES: u64 = 117;
 
-/// Manages the held cut. It lives on the core thread, next to the ledger.
 #[derive(Debug, Default)]
 pub(crate) struct StateServer {
-    /// The epoch to hold when it becomes the newest cut.
     booked: Option<Epoch>,
     /// The newest cut at the last check, and the time at which it was first seen, in microseconds.
     newest: (Epoch, u64),
     hold: Hold,
-    /// The memory that the held cut took as of the newest cut. See [`ShardLedger::held_bytes`].
     held_bytes: usize,
     /// Released cuts, each with the time until which its readers may be catching up.
     released: Vec<(Epoch, u64)>,
 }
 
-/// The state of the held cut.
 #[derive(Debug, Default)]
 enum Hold {
     #[default]
@@ -53,14 +48,10 @@ enum Hold {
     /// Another thread is sorting the objects' data of this cut, so that it can be served in chunks.
     /// The thread returns the state's size in bytes. See [`Held::prepare`].
     Preparing(Epoch, JoinHandle<usize>),
-    /// Readers can download this cut.
     Offered(Epoch, Lease),
 }
 
 impl StateServer {
-    /// Answers a reader's request: for this replica's status, to book a cut, for the held cut's
-    /// header or a chunk of its state, or for the outboxes and their credits. Answers `Gone` if the
-    /// data is not available.
     pub(crate) fn answer(
         &mut self,
         replica: &mut Replica<ShardLedger>,
@@ -81,12 +72,12 @@ impl StateServer {
                 }
                 Answer::Standing(self.standing(replica, disk))
             }
-            Ask::Head(epoch) => {
+            Ask::Manifest(epoch) => {
                 let Some(held) = self.held(replica, now, *epoch) else { return Answer::Gone };
                 // The header may not have its quorum of signatures yet.
                 let parts = stored::header(disk, shard, *epoch).zip(stored::decision(disk, *epoch));
                 parts.map_or(Answer::Gone, |(header, decision)| {
-                    Answer::Head(Box::new(held.head(header, decision)))
+                    Answer::Manifest(Box::new(held.manifest(header, decision)))
                 })
             }
             Ask::Chunk(epoch, tree, path) => {
@@ -100,10 +91,11 @@ impl StateServer {
                 let outbox = |(destination, _)| Outbox {
                     destination,
                     consumed: replica.consumed_by(destination),
-                    // This is our newest certified header that lists the channel to that shard.
-                    shown_by: links::own_header_for(disk, shard, destination),
+                    shown_by: channels::own_header_for(disk, shard, destination),
                 };
-                Answer::Outboxes(Bounded::truncated(replica.ledger().links().map(outbox).collect()))
+                Answer::Outboxes(Bounded::truncated(
+                    replica.ledger().channel_pairs().map(outbox).collect(),
+                ))
             }
             Ask::Parcels(destination, first, count) => {
                 // Count this request as a use of the lease. The reader is still syncing, and will
@@ -111,7 +103,6 @@ impl StateServer {
                 if let Hold::Offered(_, lease) = &mut self.hold {
                     lease.record_request(now);
                 }
-                // Send the parcels with the credits `first..count`, or the newest ones that fit.
                 stored::stretch(disk, Column::Outbox, *destination, *first, *count)
                     .map_or(Answer::Gone, Answer::Parcels)
             }
@@ -120,7 +111,6 @@ impl StateServer {
         }
     }
 
-    /// Returns the memory taken by the old versions that are kept for the held cut, in bytes.
     pub(crate) fn held_bytes(&self) -> usize {
         self.held_bytes
     }
@@ -135,9 +125,6 @@ impl StateServer {
         self.released.iter().map(|(epoch, _)| *epoch).chain(held).min()
     }
 
-    /// Advances the held cut through its states. It offers a cut that has been prepared, releases a
-    /// cut that is no longer worth its memory, and holds a booked cut once that is decided, unless
-    /// the previous cut is still in use. The core calls this after each input.
     pub(crate) fn update_hold(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
         self.offer(replica, now);
         // No cut can be held while the next one is being executed.
@@ -182,7 +169,6 @@ impl StateServer {
         }
     }
 
-    /// Holds the newest cut in place of any earlier one, and starts the thread that prepares it.
     fn hold(&mut self, replica: &mut Replica<ShardLedger>) {
         self.release(replica);
         replica.ledger_mut().hold();
@@ -194,7 +180,6 @@ impl StateServer {
         }
     }
 
-    /// Starts the lease and offers the held cut to readers, if the preparing thread has finished.
     fn offer(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
         if matches!(&self.hold, Hold::Preparing(_, thread) if thread.is_finished())
             && let Hold::Preparing(epoch, thread) = std::mem::take(&mut self.hold)
@@ -211,7 +196,6 @@ impl StateServer {
         }
     }
 
-    /// Releases the held cut's state, and records how long its readers will need the later cuts.
     fn release(&mut self, replica: &mut Replica<ShardLedger>) {
         if let Hold::Offered(epoch, lease) = std::mem::take(&mut self.hold) {
             self.released.push((epoch, lease.caught_up_by()));
@@ -224,7 +208,6 @@ impl StateServer {
         }
     }
 
-    /// Returns the held cut if it is that of `epoch`, and records the request in its lease.
     fn held<'a>(
         &mut self,
         replica: &'a Replica<ShardLedger>,
@@ -238,8 +221,6 @@ impl StateServer {
         replica.ledger().held()
     }
 
-    /// Returns this replica's status for a reader: its newest cut, the oldest cut that it still
-    /// stores (`u64::MAX` if none), and the cut that it offers.
     fn standing(&self, replica: &Replica<ShardLedger>, disk: &Disk) -> Standing {
         // Search from the first epoch that pruning has left complete, because older cuts may be
         // partly deleted.

@@ -1,5 +1,4 @@
-//! Reads and verifies a complete snapshot file, and writes its state to a store. This is the last
-//! step of state sync, and of an operator's import of a snapshot.
+//! Reads and verifies a complete snapshot file, and writes its state to a store.
 //!
 //! A state can be too large for one atomic write, so it is stored in two steps. `store_bulk` writes
 //! the large parts next to the old state, where they have no effect yet. The caller then commits
@@ -8,7 +7,7 @@
 use super::file::{FileError, Part, Reader};
 use smt_consensus::{Column, Network, Write, adopt, stored};
 use smt_ledger::ShardLedger;
-use smt_ledger::snapshot::{Assembly, Backlog, Head, Outbox, SnapshotError};
+use smt_ledger::snapshot::{Assembly, Backlog, Manifest, Outbox, SnapshotError};
 use smt_store::{Store, StoreError};
 use smt_types::limits::MAX_SOURCES;
 use smt_types::seat::SeatError;
@@ -19,7 +18,7 @@ use std::path::{Path, PathBuf};
 /// memory.
 pub struct ShardState {
     /// The cut's certified header, and everything else except accounts, objects and credits.
-    pub head: Head,
+    pub manifest: Manifest,
     /// The ledger with the accounts and objects.
     pub ledger: ShardLedger,
     /// The outboxes, each with the position in the file at which its parcels begin.
@@ -87,7 +86,7 @@ impl ShardState {
         let mut reader = Reader::open(&self.file)?;
         for (outbox, at) in &self.outboxes {
             reader.seek(*at)?;
-            // A *stretch* is a run of consecutive parcels. Any other record ends this outbox.
+            // Any record other than parcels ends this outbox.
             while let Some(Part::Parcels(stretch)) = reader.part()? {
                 let row = |parcel| stored::put_parcel(Column::Outbox, outbox.destination, parcel);
                 if !store.commit_in_parts(&mut stretch.0.iter().map(row), should_continue)? {
@@ -103,7 +102,8 @@ impl ShardState {
     /// ledger. `me` is the store's replica, and `before` is the epoch of its newest cut so far.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
-        let mut writes = adopt::cut(me, before, &self.head.opening.certified, &self.head.decision);
+        let mut writes =
+            adopt::cut(me, before, &self.manifest.opening.certified, &self.manifest.decision);
         writes.extend(self.outboxes.iter().flat_map(|(outbox, _)| outbox.writes()));
         writes.extend(self.hand_overs.iter().map(stored::put_hand_over));
         writes
@@ -124,8 +124,8 @@ impl ShardState {
         let refused = |source| ImportError::Refused { file: file.to_owned(), source };
         let order = || ImportError::Order(file.to_owned());
         let mut reader = Reader::open(file)?;
-        let (hand_overs, head) = reader.beginning()?.ok_or_else(order)?;
-        let header = &head.opening.certified.header;
+        let (hand_overs, manifest) = reader.beginning()?.ok_or_else(order)?;
+        let header = &manifest.opening.certified.header;
         let foreign = || ImportError::Foreign {
             file: file.to_owned(),
             shard: header.shard,
@@ -135,15 +135,12 @@ impl ShardState {
             .committee(header.shard)
             .filter(|_| header.network == network.id)
             .ok_or_else(foreign)?;
-        // Follow the hand-overs from the genesis committee, to learn who may sign the head.
         let succession = Succession::verify(committee.clone(), &hand_overs, checker);
         let succession =
             succession.map_err(|error| ImportError::HandOver(file.to_owned(), error))?;
-        head.verify(&succession, checker).map_err(refused)?;
-        // `assembly` verifies and collects the chunks of accounts and objects. The outboxes follow
-        // the chunks, each with its parcels. `backlog` verifies the current outbox's parcels.
+        manifest.verify(&succession, checker).map_err(refused)?;
         let (mut assembly, mut outboxes, mut backlog) =
-            (Assembly::new(head), Vec::new(), None::<Backlog>);
+            (Assembly::new(manifest), Vec::new(), None::<Backlog>);
         loop {
             let count = reader.count();
             // A file that stops before its `End` record is torn.
@@ -152,11 +149,10 @@ impl ShardState {
                 Part::Chunk(chunk) if backlog.is_none() => {
                     assembly.take(&chunk).map_err(refused)?
                 }
-                // `MAX_SOURCES` is the maximum number of adjacent shards.
                 Part::Outbox(outbox) if outboxes.len() < MAX_SOURCES => {
                     backlog = Some(
                         outbox
-                            .verify(assembly.coverage().head(), &succession, checker)
+                            .verify(assembly.coverage().manifest(), &succession, checker)
                             .map_err(refused)?,
                     );
                     outboxes.push((*outbox, reader.at()));
@@ -170,8 +166,8 @@ impl ShardState {
             }
         }
         let fee_account =
-            network.fee_account(assembly.coverage().head().opening.certified.header.shard);
-        let (head, ledger) = assembly.finish(network.limits, fee_account).map_err(refused)?;
-        Ok(ShardState { head, ledger, outboxes, file: file.to_owned(), hand_overs })
+            network.fee_account(assembly.coverage().manifest().opening.certified.header.shard);
+        let (manifest, ledger) = assembly.finish(network.limits, fee_account).map_err(refused)?;
+        Ok(ShardState { manifest, ledger, outboxes, file: file.to_owned(), hand_overs })
     }
 }

@@ -1,14 +1,13 @@
 //! The requests and answers with which a node catches up from a replica: state sync, the stream of
 //! cuts, a follower's queries and archive downloads. All are encoded as canonical bytes, and a
-//! request begins with a marker byte.
+//! request begins with a tag byte.
 //!
-//! A replica *holds* a cut while it keeps that cut's state available for others to fetch. The state
-//! is sent as a *head* with the certified header, followed by *chunks* of accounts and objects.
+//! [`super::serve`] explains what it means that a replica holds a cut.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_archive::Span;
 use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};
-use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
+use smt_ledger::snapshot::{Manifest, Outbox, StateChunk, Tree};
 use smt_trie::{KeyPath, PATH_BYTES};
 use smt_types::codec::read_bytes;
 use smt_types::credit::Stretch;
@@ -19,9 +18,8 @@ use smt_types::{Bounded, Canonical, Epoch, ShardAddress};
 
 /// The first byte of a state sync request, which distinguishes it from other requests between
 /// nodes.
-pub const MARK: u8 = 1;
+pub const TAG: u8 = 1;
 
-/// Maximum size of a request, in bytes.
 const ASK_BYTES_MAX: usize = 16 << 10;
 
 /// A request to a replica about its shard's state.
@@ -31,8 +29,8 @@ pub enum Ask {
     Standing,
     /// Asks the replica to hold the future cut of this epoch. The answer is `Standing`.
     Hold(Epoch),
-    /// Requests the head of the held cut's snapshot. The answer is `Head`.
-    Head(Epoch),
+    /// Requests the manifest of the held cut's snapshot. The answer is `Manifest`.
+    Manifest(Epoch),
     /// Requests the held cut's accounts or objects around a key path. The answer is `Chunk`.
     Chunk(Epoch, Tree, [u8; PATH_BYTES]),
     /// Requests, for each outbox, the number of consumed credits and the newest header that records
@@ -47,8 +45,8 @@ pub enum Ask {
     /// Requests the decided cuts from a position on. The replica waits a while if it has none yet.
     /// The answer is `Cuts`.
     Cuts(Position),
-    /// Requests a *segment*, an archive file, with the newest epochs of this span that the replica
-    /// has. With an offset, it requests the rest of a segment. The answer is `Segment`.
+    /// Requests an archive [segment](smt_archive::Segment) with the newest epochs of this span that
+    /// the replica has. With an offset, it requests the rest of a segment. The answer is `Segment`.
     Segment(Span, Option<u64>),
 }
 
@@ -81,8 +79,8 @@ pub struct Standing {
 pub enum Answer {
     /// The answer to `Standing` and `Hold`.
     Standing(Standing),
-    /// The answer to `Head`.
-    Head(Box<Head>),
+    /// The answer to `Manifest`.
+    Manifest(Box<Manifest>),
     /// The answer to `Chunk`.
     Chunk(StateChunk),
     /// The answer to `Outboxes`.
@@ -110,7 +108,7 @@ impl Ask {
     /// Encodes the request.
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        let mut bytes = vec![MARK];
+        let mut bytes = vec![TAG];
         bytes.extend(self.to_bytes());
         Bytes::from(bytes)
     }
@@ -118,8 +116,8 @@ impl Ask {
     /// Decodes a request. Returns `None` if it is malformed or of another kind.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Ask> {
-        let (mark, rest) = bytes.split_first()?;
-        if *mark == MARK { Ask::from_bytes(rest, ASK_BYTES_MAX).ok() } else { None }
+        let (tag, rest) = bytes.split_first()?;
+        if *tag == TAG { Ask::from_bytes(rest, ASK_BYTES_MAX).ok() } else { None }
     }
 }
 

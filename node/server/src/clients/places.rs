@@ -1,9 +1,6 @@
 //! Counts connections by client address, and chooses which one to close when the endpoint is full.
 //!
-//! Each connection occupies one *place*. A place counts against each of the client's *networks*,
-//! which `client_networks` lists from the narrowest to the widest. For IPv4 that is only the
-//! address itself. For IPv6 it is the /64, the /56 and the /48, and the wider networks have a
-//! multiple of the limit.
+//! A connection counts against each of the client's [networks](client_networks).
 
 use crate::lock;
 use ipnet::IpNet;
@@ -13,26 +10,22 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 use tokio_util::sync::CancellationToken;
 
-/// The places that clients hold.
 #[derive(Debug)]
 pub(crate) struct Places {
     table: Mutex<Table>,
     per_address_max: usize,
 }
 
-/// The occupied places.
 #[derive(Debug, Default)]
 struct Table {
-    /// The number of places that each network holds.
     counts: HashMap<IpNet, usize>,
     /// For each place, the token whose cancellation closes its connection. The key is the client's
     /// address and the place's serial number.
-    holders: BTreeMap<(IpAddr, u64), CancellationToken>,
-    /// The serial number of the newest place.
+    tokens: BTreeMap<(IpAddr, u64), CancellationToken>,
     issued: u64,
 }
 
-/// One occupied place. Dropping it releases the place.
+/// Each connection occupies one *place*.
 #[derive(Debug)]
 pub(crate) struct Place {
     of: Arc<Places>,
@@ -48,7 +41,7 @@ impl Places {
     /// another client.
     ///
     /// # Errors
-    /// A network that contains `ip` is at its limit. The error has that network and the limit.
+    /// A network that contains `ip` is at its limit.
     pub(crate) fn enter(
         self: &Arc<Self>,
         ip: IpAddr,
@@ -67,13 +60,13 @@ impl Places {
         }
         table.issued = table.issued.wrapping_add(1);
         let key = (ip.to_canonical(), table.issued);
-        table.holders.insert(key, evicted);
+        table.tokens.insert(key, evicted);
         Ok(Place { of: self.clone(), key })
     }
 
     /// Evicts one connection to make room for `newcomer`, whose own place is already counted.
-    /// Returns whether a connection was evicted. `newcomer` is `None` for a client that is not
-    /// counted by address, which is treated as holding one place.
+    /// `newcomer` is `None` for a client that is not counted by address, which is treated as
+    /// holding one place.
     ///
     /// It picks the IP network that holds the most places, then the address in it that holds the
     /// most, and evicts that address's newest connection. Nothing is evicted unless the picked
@@ -87,7 +80,7 @@ impl Places {
         let heaviest =
             table.counts.iter().max_by_key(|(network, count)| (**count, !network.prefix_len()));
         let Some((heaviest, _)) = heaviest.filter(|(_, count)| **count > own) else { return false };
-        let held = table.holders.range((heaviest.network(), 0)..=(heaviest.broadcast(), u64::MAX));
+        let held = table.tokens.range((heaviest.network(), 0)..=(heaviest.broadcast(), u64::MAX));
         let of_address =
             |ip| client_networks(ip).next().map(|(narrowest, _)| table.count(&narrowest));
         let newest =
@@ -101,9 +94,8 @@ impl Table {
         self.counts.get(network).copied().unwrap_or(0)
     }
 
-    /// Frees a place and returns its connection's token, or `None` if the place was freed before.
     fn remove(&mut self, key: (IpAddr, u64)) -> Option<CancellationToken> {
-        let token = self.holders.remove(&key)?;
+        let token = self.tokens.remove(&key)?;
         for (network, _) in client_networks(key.0) {
             let left = self.counts.remove(&network).unwrap_or(0).saturating_sub(1);
             self.counts.extend((left > 0).then_some((network, left)));
@@ -133,7 +125,7 @@ mod tests {
         assert_eq!(held.each_ref().map(Vec::len), [2, 2, 0, 2, 2, 0]);
         assert_eq!(enter(0x300).unwrap_err(), ("2001:db8::/48".parse().unwrap(), 8));
         drop(held);
-        assert!(lock(&places.table).counts.is_empty() && lock(&places.table).holders.is_empty());
+        assert!(lock(&places.table).counts.is_empty() && lock(&places.table).tokens.is_empty());
     }
 
     #[test]

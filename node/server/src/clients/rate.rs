@@ -1,7 +1,4 @@
-//! Limits the CPU time that the endpoint spends on each client, with token buckets.
-//!
-//! A client has one bucket for each of its *networks*. For IPv4 that is only the address itself.
-//! For IPv6 it is the /64, the /56 and the /48, and the wider networks get a multiple of the rate.
+//! Limits the CPU time that the endpoint spends on each of a client's [networks](client_networks).
 
 use crate::lock;
 use ipnet::IpNet;
@@ -11,9 +8,9 @@ use std::net::IpAddr;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// The maximum number of buckets. At this limit, the buckets that have refilled completely are
-/// deleted. If that frees no room, all new clients use one *shared bucket*. So an attacker with
-/// many addresses can slow down new clients, but cannot exhaust memory.
+/// At this many buckets, those that have refilled completely are deleted. If that frees no room,
+/// all new clients share one bucket. So an attacker with many addresses can slow down new clients,
+/// but cannot exhaust memory.
 const BUCKETS_MAX: usize = 16_384;
 
 /// A token bucket of CPU time for each client network.
@@ -49,7 +46,6 @@ impl RateLimit {
         owed.checked_sub(self.burst).filter(|_| !owed.is_zero())
     }
 
-    /// Takes CPU time from the buckets of a client's networks.
     pub(super) fn spend(&self, ip: IpAddr, time: Duration, now: Instant) {
         let mut buckets = lock(&self.full_at);
         for (network, multiple) in client_networks(ip) {
@@ -64,9 +60,7 @@ impl RateLimit {
     }
 }
 
-/// Returns the key of the bucket for `network`: the network itself if the table has room for it, or
-/// else `IpNet::default()`, the key of the shared bucket. If the table is full, this first tries to
-/// make room by deleting refilled buckets.
+/// `IpNet::default()` is the key of the shared bucket.
 fn key(buckets: &mut HashMap<IpNet, Instant>, network: IpNet, now: Instant) -> IpNet {
     let has_room =
         |buckets: &HashMap<_, _>| buckets.len() < BUCKETS_MAX || buckets.contains_key(&network);

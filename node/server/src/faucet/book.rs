@@ -1,12 +1,5 @@
-//! The bookkeeping of the faucet, which gives coins to clients that ask for them. The *book*
-//! records what each client has received today, and the *pending* payments, which are signed but
-//! not in a cut yet.
-//!
-//! A *limited* faucet has daily limits, and saves its book in a file. A *development* faucet does
-//! neither.
-//!
-//! Clients are identified by their IP *networks*. For IPv4 that is only the address itself. For
-//! IPv6 it is the /64, the /56 and the /48, and the wider networks get a multiple of the limits.
+//! The bookkeeping of the [faucet](crate::faucet). Its limits apply to each of a client's
+//! [networks](client_networks).
 
 use super::Allowance;
 use ipnet::IpNet;
@@ -22,7 +15,6 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// The format version of the book's file.
 pub(super) const VERSION: u32 = 1;
 
 const DAY_US: u64 = 86_400_000_000;
@@ -35,40 +27,35 @@ pub(super) const CLIENT_PAYMENTS_MAX: u32 = 20;
 /// payment.
 pub(super) const CLIENTS_MAX: usize = 10_000;
 
-/// The maximum number of signed payments that are not in a cut yet.
 pub(super) const PENDING_MAX: usize = 64;
 
 /// The maximum number of pending payments on a development network, where a test may fund many
 /// accounts at once. It equals the number of payments that a replica holds for one payer.
 const DEVELOPMENT_PENDING_MAX: usize = 1_024;
 
-/// The faucet's records, in the form in which they are saved as JSON.
+/// The faucet's *book* records what each client has received today, and the pending payments, which
+/// are signed but not in a cut yet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Book {
     version: Version<VERSION>,
-    /// The account that `next_seq` and `pending` belong to.
     account: Option<Hex32>,
     /// The first seq that is neither signed nor used.
     next_seq: u64,
     pending: Vec<Pending>,
     /// The day to which `clients` refers, in days since 1970. It never decreases.
     day: u64,
-    /// What each client has received on `day`, under the address that `key` returns for it.
     clients: BTreeMap<IpAddr, Taken>,
 }
 
-/// A signed payment whose seq no cut has used yet.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Pending {
     seq: u64,
     amount: u64,
-    /// The encoded payment, kept for resubmitting it.
     payment: HexBytes,
 }
 
-/// The total amount and the number of payments that a client or a network has received today.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Taken {
@@ -76,16 +63,14 @@ struct Taken {
     payments: u32,
 }
 
-/// A client's request for coins.
 #[derive(Clone, Copy)]
 pub(super) struct PayoutRequest {
     pub(super) client: IpAddr,
     pub(super) amount: Amount,
-    /// The timestamp of the newest cut, in microseconds since 1970. It determines the day.
+    /// The timestamp of the newest cut, in microseconds since 1970.
     pub(super) time_us: u64,
 }
 
-/// The faucet's balance, and the fee of a payment.
 #[derive(Clone, Copy)]
 pub(super) struct Funds {
     pub(super) balance: Amount,
@@ -102,8 +87,6 @@ impl Book {
         }
     }
 
-    /// Records that a cut has used all seqs below `next_seq`, and drops the pending payments with
-    /// those seqs.
     pub(super) fn settle(&mut self, next_seq: Seq) {
         self.pending.retain(|pending| pending.seq >= next_seq.0);
         self.next_seq = self.next_seq.max(next_seq.0);
@@ -113,13 +96,10 @@ impl Book {
         Seq(self.next_seq)
     }
 
-    /// Returns the encoded pending payments.
     pub(super) fn pending(&self) -> Vec<HexBytes> {
         self.pending.iter().map(|pending| pending.payment.clone()).collect()
     }
 
-    /// Checks that a limited faucet may grant `request`: the funds, the daily limits and the number
-    /// of pending payments must all allow it.
     pub(super) fn check(
         &self,
         allowance: &Allowance,
@@ -138,7 +118,6 @@ impl Book {
         self.check_pending(PENDING_MAX)
     }
 
-    /// Checks that a development faucet, which has no daily limits, may pay `amount`.
     pub(super) fn check_without_limits(
         &self,
         funds: Funds,
@@ -154,7 +133,6 @@ impl Book {
         self.check_pending(DEVELOPMENT_PENDING_MAX)
     }
 
-    /// Checks that fewer than `max` payments are pending.
     fn check_pending(&self, max: usize) -> Result<(), RpcError> {
         if self.pending.len() >= max {
             let text =
@@ -181,8 +159,6 @@ impl Book {
         Err(RpcError::new(ErrorKind::FaucetDrained, text).with("left", left))
     }
 
-    /// Checks the daily limits of the client, of its IP networks, and of all clients together. The
-    /// error tells the client how much it can still get, and when the limits are reset.
     fn check_day(
         &self,
         allowance: &Allowance,
@@ -239,7 +215,6 @@ impl Book {
             .with("retry_after_ms", wait.as_millis()))
     }
 
-    /// Returns what all clients in `network` have received today.
     fn taken_in(&self, network: IpNet) -> Taken {
         let clients = self.clients.range(network.network()..=network.broadcast());
         clients.fold(Taken::default(), |sum, (_, taken)| Taken {
@@ -248,8 +223,7 @@ impl Book {
         })
     }
 
-    /// Adds a payment that [`Book::check`] has allowed to the client's total for today. If a new
-    /// day has begun, all totals are reset first.
+    /// Adds a payment that [`Book::check`] has allowed to the client's total for today.
     pub(super) fn count(&mut self, request: PayoutRequest) {
         let today = request.time_us / DAY_US;
         if today > self.day {
@@ -260,8 +234,6 @@ impl Book {
         taken.payments = taken.payments.saturating_add(1);
     }
 
-    /// Records `signed` as the pending payment with the next seq. It stays in the book until that
-    /// seq is used.
     pub(super) fn add_pending(&mut self, signed: SignedPayment) -> SignedPayment {
         let (amount, payment) = (signed.payment.amount.0, HexBytes(signed.to_bytes()));
         self.pending.push(Pending { seq: self.next_seq, amount, payment });
@@ -270,7 +242,6 @@ impl Book {
     }
 }
 
-/// Returns a client's key in the book, which is the first address of its narrowest network.
 fn key(client: IpAddr) -> IpAddr {
     client_networks(client).next().map_or(client, |(network, _)| network.network())
 }

@@ -1,9 +1,6 @@
-//! Serves `smt_faucet`, which gives coins to a client that asks for them.
+//! Serves `smt_faucet`.
 //!
-//! On a development network, each replica has a *development* faucet without daily limits.
-//! Elsewhere, an operator can run a *limited* faucet, which has daily limits per IP address. A
-//! faucet's *purse* holds its key, its limits and its pending payments. See [`crate::faucet`] for
-//! the rules.
+//! See [`crate::faucet`] for the rules.
 
 use super::{AccountState, Faucet, Purse};
 use crate::context::{self, after};
@@ -23,13 +20,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
 
-/// Interval at which payments whose seqs are still unused are submitted again.
 const RESUBMIT_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Pause before a refused payment is submitted again while its client waits.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
-/// Pays from the node's faucet.
 pub(crate) struct FaucetService {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
@@ -38,8 +32,6 @@ pub(crate) struct FaucetService {
 }
 
 impl FaucetService {
-    /// Returns what `smt_nodeInfo` reports: this node's faucet if it has one, or else the URL of
-    /// the network's faucet.
     pub(crate) fn info(&self) -> (Option<schema::FaucetInfo>, Option<String>) {
         let purse = match &self.faucet {
             Faucet::None { url } => return (None, url.clone()),
@@ -68,8 +60,6 @@ impl FaucetService {
     /// Forwards the call to exactly one replica of `shard`. Sending it to several would pay several
     /// times, because each replica has its own faucet account. So a harmless query first finds a
     /// replica that responds.
-    ///
-    /// On success, the payment's shard is remembered for later queries by the payment's id.
     async fn forward(
         &self,
         shard: ShardAddress,
@@ -78,30 +68,25 @@ impl FaucetService {
         let replica = ReplicaIndex(
             self.forwarder.forward::<GetNodeInfo>(shard, &schema::Empty {}).await?.replica,
         );
-        // The call may wait at the replica until the client's deadline. `ask_patiently` waits a
-        // little longer, so that an answer sent at the deadline still arrives.
         let request = Request::waiting(CallFaucet::NAME, params);
         match self.forwarder.ask_patiently::<Submitted>(NodeId { shard, replica }, &request).await {
-            // `holders` counts the replicas that could have acted on the call. If there is one, a
-            // retry could pay twice.
-            Err(error) if error.retryable && request.holders() > 0 => {
+            // If a replica could have acted on the call, a retry could pay twice.
+            Err(error) if error.retryable && request.recipients() > 0 => {
                 let text = format!(
                     "the faucet may have paid, so look at the balance before you ask again: {}",
                     error.message
                 );
                 Err(RpcError::new(ErrorKind::Timeout, text).retryable(false))
             }
-            paid => paid.inspect(|paid| self.forwarder.homes.note(&paid.id.0, shard)),
+            paid => paid.inspect(|paid| self.forwarder.homes.remember(&paid.id.0, shard)),
         }
     }
 
-    /// Pays from this node's own faucet. Signs one payment, and submits it until it has reached the
-    /// stage that the client waits for, such as final, or until the request's deadline.
+    /// Signs one payment, and submits it until it has reached the stage that the client waits for,
+    /// such as final, or until the request's deadline.
     pub(crate) async fn faucet(&self, params: schema::Faucet) -> Result<Submitted, RpcError> {
         let (purse, payee) = (self.purse()?, self.node.address(&params.address)?);
         let amount = Amount(params.amount.map_or(purse.allowance.amount, |amount| amount.0));
-        // `context::payer` is the party whose rate limit this request counts against. A development
-        // faucet needs no IP address, and waits for `final` by default.
         let (client, wait) = match context::payer().client() {
             _ if purse.is_development() => (Ipv4Addr::LOCALHOST.into(), params.wait_for()),
             Some(client) => (client.ip, params.wait.unwrap_or(WaitFor::Credited)),
@@ -137,8 +122,7 @@ impl FaucetService {
         }
     }
 
-    /// Returns the balance and the daily limit of a limited faucet, for the metrics. Returns `None`
-    /// if this node has no such faucet, or if its account cannot be read within a second.
+    /// Returns the balance and the daily limit of a limited faucet, for the metrics.
     pub(crate) async fn funds(&self) -> Option<(u64, u64)> {
         let purse = self.purse().ok().filter(|purse| !purse.is_development())?;
         let state =
@@ -146,7 +130,6 @@ impl FaucetService {
         Some((state.balance.0, purse.allowance.daily))
     }
 
-    /// Returns the faucet's purse, or the error for a node without a faucet.
     fn purse(&self) -> Result<&Purse, RpcError> {
         match &self.faucet {
             Faucet::None { url } => Err(no_faucet(url.as_deref())),
@@ -154,8 +137,8 @@ impl FaucetService {
         }
     }
 
-    /// Reads the faucet's account. A development faucet reads the current state. A limited faucet
-    /// reads the newest cut, and fails if that cut is stale.
+    /// A development faucet reads the current state of its account. A limited faucet reads the
+    /// newest cut, and fails if that cut is stale.
     async fn account(&self, purse: &Purse) -> Result<AccountState, RpcError> {
         let (address, is_live) = (purse.address(), purse.is_development());
         if !is_live {
@@ -172,13 +155,12 @@ impl FaucetService {
                 .map(|account| (account.balance, account.next_seq)),
         });
         let (balance, next_seq) = account.await?.unwrap_or_default();
-        // `cut_us` is the newest cut's timestamp, which determines the day for the daily limits.
         Ok(AccountState { balance, next_seq, time_us: self.node.handle.pulse().cut_us })
     }
 }
 
-/// Rewrites an error that occurred after the payment `id` was signed. The result is never
-/// retryable, because sending the same request again would ask for a second payment.
+/// An error after signing is never retryable, because sending the same request again would ask for
+/// a second payment.
 fn after_signing(id: PaymentId, error: RpcError) -> RpcError {
     if !error.retryable {
         return RpcError {
@@ -196,8 +178,6 @@ fn after_signing(id: PaymentId, error: RpcError) -> RpcError {
     }
 }
 
-/// Builds the error for a node without a faucet. It points to the network's faucet if `url` is
-/// given.
 fn no_faucet(url: Option<&str>) -> RpcError {
     let elsewhere =
         url.map(|url| format!("; the network's faucet is at {url}")).unwrap_or_default();

@@ -11,7 +11,6 @@ pub(crate) fn is_permanent(error: &RpcError) -> bool {
     !error.retryable || !error.kind.retryable()
 }
 
-/// Returns how many of `errors` agree with `error`.
 pub(super) fn count_agreeing(errors: &[RpcError], error: &RpcError) -> usize {
     errors.iter().filter(|other| agreed_part(other) == agreed_part(error)).count()
 }
@@ -36,11 +35,9 @@ fn agreed_part(error: &RpcError) -> (ErrorKind, bool) {
 /// The position and the `agreed_part` of each permanent error in an answer.
 type Kinds = Vec<(usize, (ErrorKind, bool))>;
 
-/// The answers to one forwarded call that report permanent errors.
 pub(super) struct Failures<R> {
     /// How many replicas of the committee may be Byzantine while it stays safe.
     liars: usize,
-    /// Each answer that was held back, with its permanent errors.
     held: Vec<(Kinds, Result<R, RpcError>)>,
 }
 

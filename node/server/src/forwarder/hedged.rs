@@ -1,14 +1,12 @@
 //! Runs hedged requests: if an attempt is slow, the next attempt starts while the first keeps
-//! running. The forwarder uses this so that one slow replica or shard does not hold up a client.
+//! running.
 
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use std::time::Duration;
 
-/// Several attempts at one task, of which the caller needs only the first that succeeds.
 pub(super) struct Hedged<'a, T> {
-    /// The attempts that have not started yet.
     waiting: std::vec::IntoIter<BoxFuture<'a, T>>,
     running: FuturesUnordered<BoxFuture<'a, T>>,
     delay: Duration,

@@ -2,8 +2,7 @@
 //! not reveal the *home*, the shard that processes the payment or operation.
 //!
 //! In a network of up to 243 shards, a node asks all shards. In a larger network, it asks only the
-//! shards of its district. The node also remembers the homes of ids that it has recently handled,
-//! and asks a remembered home first.
+//! shards of its district.
 //!
 //! So in a large network, a search can miss a payment. The client then gets `unknown_transaction`
 //! and submits the same payment again, which is always safe.
@@ -14,16 +13,14 @@ use smt_types::ShardAddress;
 use smt_types::crypto::Cache;
 use std::sync::OnceLock;
 
-/// The number of levels of the largest network in which a node asks all shards (3^5 = 243).
 const SEARCHED_LEVELS: u8 = 5;
 
 /// The number of ids whose homes are remembered, which takes 3 MiB.
 const IDS_MAX: usize = 1 << 16;
 
-/// A cache of the home shards of recent ids. Its entries are only hints.
+/// A cache of the homes of recent ids, which are asked first.
 #[derive(Debug)]
 pub(crate) struct Homes {
-    /// This node's shard.
     own: ShardAddress,
     known: OnceLock<Cache<ShardAddress>>,
 }
@@ -33,15 +30,14 @@ impl Homes {
         Homes { own, known: OnceLock::new() }
     }
 
-    /// Remembers the home of `id`. Does nothing if the whole network fits into one district, where
-    /// all shards are adjacent anyway.
-    pub(crate) fn note(&self, id: &[u8; 32], home: ShardAddress) {
+    /// Remembers the home of `id`, unless the whole network fits into one district, where all
+    /// shards are adjacent anyway.
+    pub(crate) fn remember(&self, id: &[u8; 32], home: ShardAddress) {
         if home.level() > DISTRICT_LEVELS {
             self.known.get_or_init(|| Cache::new(IDS_MAX)).hold(id, home);
         }
     }
 
-    /// Returns the remembered home of `id`, if any.
     pub(crate) fn of(&self, id: &[u8; 32]) -> Option<ShardAddress> {
         self.known.get()?.held(id)
     }
@@ -60,8 +56,8 @@ impl Homes {
         }
     }
 
-    /// Returns the shards to ask, as two lists. The first has `likely` and the shards of this
-    /// node's district, and the second has the more distant shards.
+    /// Returns the shards to ask: first `likely` and those of this node's district, then the more
+    /// distant ones.
     pub(super) fn search_order(&self, likely: Option<ShardAddress>) -> [Vec<ShardAddress>; 2] {
         let others =
             self.searched().shards(self.own.level()).filter(|shard| Some(*shard) != likely);
@@ -70,7 +66,6 @@ impl Homes {
         [likely.into_iter().chain(near).collect(), far]
     }
 
-    /// Returns the triangle that this node searches: the whole network, or its own district.
     fn searched(&self) -> ShardAddress {
         if self.own.level() <= SEARCHED_LEVELS { ShardAddress::ROOT } else { district(self.own) }
     }

@@ -1,8 +1,8 @@
 //! Chooses the replica of a shard that is asked first.
 //!
-//! Usually that is the *preferred* replica, which was the quickest to answer. But a Byzantine
-//! replica can be quick too, and this node passes most answers on without verifying them. So if a
-//! client repeats a call whose answer it may have rejected, the next replica is asked first.
+//! Usually that is the preferred replica, which was the quickest to answer. But a Byzantine replica
+//! can be quick too, and this node passes most answers on without verifying them. So if a client
+//! repeats a call whose answer it may have rejected, the next replica is asked first.
 //!
 //! A replica that another one has overtaken is *slow*, and is asked last for a while. A shard has
 //! at most one slow replica, so a quick liar cannot get ahead of all honest ones in that way.
@@ -12,15 +12,13 @@ use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a slow replica is asked last.
 const SLOW_PERIOD: Duration = Duration::from_secs(20);
 
-/// The maximum number of calls that are remembered.
 const CALLS_MAX: u64 = 1 << 14;
 
 /// What an answer implies for later calls.
 #[derive(Clone, Copy)]
-pub(super) enum Verdict {
+pub(super) enum AnswerKind {
     /// The client has to believe the reply, as with a balance. It repeats such a call to get a
     /// newer state, and another replica might have an older one.
     Believed,
@@ -38,7 +36,6 @@ pub(super) enum Verdict {
 #[derive(Default)]
 pub(super) struct Preference {
     preferred: HashMap<ShardAddress, ReplicaIndex>,
-    /// The slow replica of each shard, and when it was overtaken.
     slow: HashMap<ShardAddress, (ReplicaIndex, Instant)>,
     /// Recent calls, each with the replica to ask if it is repeated. The key is the call modulo
     /// `CALLS_MAX`, so new calls displace old ones.
@@ -46,7 +43,6 @@ pub(super) struct Preference {
 }
 
 impl Preference {
-    /// Returns the replica to ask first, or `None` if there is no reason to prefer any.
     pub(super) fn first(&self, shard: ShardAddress, call: Option<u64>) -> Option<ReplicaIndex> {
         call.and_then(|call| self.for_repeat(call)).or_else(|| self.preferred.get(&shard).copied())
     }
@@ -57,12 +53,10 @@ impl Preference {
         (now.saturating_duration_since(since) < SLOW_PERIOD).then_some(replica)
     }
 
-    /// Makes `replica` the slow replica of `shard`.
     pub(super) fn mark_slow(&mut self, shard: ShardAddress, replica: ReplicaIndex, now: Instant) {
         self.slow.insert(shard, (replica, now));
     }
 
-    /// Makes `replica` the preferred replica of `shard`.
     pub(super) fn prefer(&mut self, shard: ShardAddress, replica: ReplicaIndex) {
         self.preferred.insert(shard, replica);
     }
@@ -74,22 +68,21 @@ impl Preference {
         shard: ShardAddress,
         call: u64,
         [replica, next]: [ReplicaIndex; 2],
-        verdict: Verdict,
+        answer_kind: AnswerKind,
     ) {
-        match verdict {
-            Verdict::Refused => self.prefer(shard, next),
-            Verdict::Believed | Verdict::Doubtful if self.for_repeat(call).is_some() => {
+        match answer_kind {
+            AnswerKind::Refused => self.prefer(shard, next),
+            AnswerKind::Believed | AnswerKind::Doubtful if self.for_repeat(call).is_some() => {
                 self.repeats.remove(&(call % CALLS_MAX));
                 self.prefer(shard, replica);
             }
             _ => {}
         }
-        if !matches!(verdict, Verdict::Believed) {
+        if !matches!(answer_kind, AnswerKind::Believed) {
             self.repeats.insert(call % CALLS_MAX, (call, next));
         }
     }
 
-    /// Returns the replica to ask first if `call` repeats a remembered call.
     fn for_repeat(&self, call: u64) -> Option<ReplicaIndex> {
         let (known, replica) = *self.repeats.get(&(call % CALLS_MAX))?;
         (known == call).then_some(replica)
@@ -103,20 +96,20 @@ mod tests {
     #[test]
     fn a_repeated_call_passes_over_the_replica_that_has_answered_it() {
         let (shard, [liar, honest, third]) = (ShardAddress::ROOT, [0, 1, 2].map(ReplicaIndex));
-        for (verdict, for_repeat, for_others) in [
-            (Verdict::Believed, liar, liar),
-            (Verdict::Doubtful, honest, liar),
-            (Verdict::Failed, honest, liar),
-            (Verdict::Refused, honest, honest),
+        for (answer_kind, for_repeat, for_others) in [
+            (AnswerKind::Believed, liar, liar),
+            (AnswerKind::Doubtful, honest, liar),
+            (AnswerKind::Failed, honest, liar),
+            (AnswerKind::Refused, honest, honest),
         ] {
             let mut preference = Preference::default();
             preference.prefer(shard, liar);
-            preference.record(shard, 7, [liar, honest], verdict);
+            preference.record(shard, 7, [liar, honest], answer_kind);
             assert_eq!(preference.first(shard, Some(8)), Some(for_others));
             // Answering other calls quickly does not win the repeated call back.
             preference.prefer(shard, liar);
             assert_eq!(preference.first(shard, Some(7)), Some(for_repeat));
-            preference.record(shard, 7, [honest, third], Verdict::Doubtful);
+            preference.record(shard, 7, [honest, third], AnswerKind::Doubtful);
             assert_eq!(preference.first(shard, Some(8)), Some(for_repeat));
         }
     }

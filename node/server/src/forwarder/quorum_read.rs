@@ -7,7 +7,6 @@ use smt_api::error::{ErrorKind, RpcError};
 /// The errors that mean "try again later": the replica may still produce a valid answer.
 const DELAYS: [ErrorKind; 3] = [ErrorKind::NotYet, ErrorKind::Overloaded, ErrorKind::Timeout];
 
-/// How many valid answers a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Enough {
     /// One answer is enough, because the caller can verify it.
@@ -16,14 +15,12 @@ pub(crate) enum Enough {
     OneHonest,
 }
 
-/// The answers collected for one request, at most one from each replica.
 #[derive(Debug)]
 pub(crate) struct QuorumRead<T> {
     enough: Enough,
-    /// The smallest number of replicas that is certain to include an honest one. It is one more
-    /// than the number of faults that the shard tolerates.
+    /// The smallest number of replicas that is certain to include an honest one.
     one_honest: usize,
-    /// How many replicas may be Byzantine while the shard stays safe. In a triad, none may.
+    /// How many replicas may be Byzantine while the shard stays safe.
     liars: usize,
     valid: Vec<T>,
     errors: Vec<RpcError>,
@@ -34,8 +31,7 @@ impl<T> QuorumRead<T> {
         QuorumRead { enough, one_honest, liars, valid: Vec::new(), errors: Vec::new() }
     }
 
-    /// Adds one replica's answer. An answer that has failed verification is passed as `Ok(None)`
-    /// and ignored.
+    /// Adds one replica's answer, or `Ok(None)` for one that has failed verification.
     ///
     /// Returns whether the read is complete: there are enough valid answers, or so many replicas
     /// have returned the same kind of error that one of them is honest.
@@ -51,7 +47,6 @@ impl<T> QuorumRead<T> {
                 .is_some_and(|last| is_confirmed(&self.errors, last, self.one_honest, self.liars))
     }
 
-    /// Returns whether the required number of valid answers has arrived.
     pub(crate) fn has_enough(&self) -> bool {
         self.valid.len() >= if self.enough == Enough::Any { 1 } else { self.one_honest }
     }

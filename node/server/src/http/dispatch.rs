@@ -1,15 +1,7 @@
 //! Processes a JSON-RPC request, from the bytes of its body to the bytes of the reply.
 //!
-//! The HTTP server and the WebSocket connections pass their requests here. A request is one call or
-//! a JSON-RPC batch of calls. Most calls go on to the *back end*, the node's services. The method
-//! table in `smt-api` has a `MethodRow` for each method, with its name, price and permission.
-//!
-//! Two limits protect the node. Each call's price counts against the client's rate limit. The
-//! request and the reply count against the client's memory limit: a `Charge` reserves their memory
-//! until it is dropped.
-//!
-//! A *will* is an operation that a WebSocket client has deposited, for the node to submit when the
-//! connection ends.
+//! Most calls go on to the [`Backend`]. Each call's price counts against the client's rate limit,
+//! and the request and the reply against its memory limit.
 
 use super::login;
 use super::request::{self, Call, Request};
@@ -29,8 +21,8 @@ use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{CALL_BYTES, Charge};
 use smt_api::methods::{
-    self, CallFaucet, CallSubscribe, CallUnsubscribe, Discover, GetChallenge, MethodDef, MethodRow,
-    Permission, SetLogLevel, SetWill,
+    self, CallFaucet, CallSubscribe, CallUnsubscribe, Discover, GetChallenge, MethodDef,
+    MethodSpec, Permission, SetLogLevel, SetWill,
 };
 use smt_api::schema::{self, Subscribe};
 use smt_api::traffic::{Traffic, TrafficSample};
@@ -44,12 +36,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
-/// The maximum length of a call's JSON-RPC id, in bytes.
 const ID_BYTES_MAX: usize = 256;
 
-/// How long the node keeps trying to submit the wills of a closed connection.
 const WILL_TIMEOUT: Duration = Duration::from_secs(10);
-/// The pause between two attempts to submit a will.
 const WILL_PAUSE: Duration = Duration::from_millis(250);
 
 /// A type-erased back end, so that the server is compiled once and not for each back end.
@@ -58,33 +47,24 @@ trait Handler: Send + Sync {
     /// not borrow `params`.
     fn call<'a>(
         &'a self,
-        row: &'static MethodRow,
+        spec: &'static MethodSpec,
         params: &str,
     ) -> Result<Work<'a, String>, RpcError>;
-    /// Starts a subscription that sends its events to `sink`.
     fn subscribe<'a>(
         &'a self,
         request: Subscribe,
         sink: EventSink,
     ) -> BoxFuture<'a, Result<(), RpcError>>;
-    /// Submits a signed operation, and waits for its outcome.
     fn submit(&self, operation: HexBytes) -> Work<'_, schema::OperationResult>;
-    /// Returns whether the node is alive and ready.
     fn health(&self) -> Health;
-    /// Returns the network's identity, the node's identity and the time, against which logins and
-    /// wills are checked.
     fn realm(&self) -> Realm;
-    /// Returns the text of `/metrics`, including the endpoint's own counters in `traffic`.
     fn metrics(&self, traffic: TrafficSample) -> BoxFuture<'_, String>;
 }
 
-/// The remaining work of a call.
 type Work<'a, T> = BoxFuture<'a, Result<T, RpcError>>;
 
-/// Adapts a concrete back end to `Handler`.
 struct Erased<B>(Arc<B>);
 
-/// Implements `Handler`, with one match arm for each back-end method in the method table.
 macro_rules! handler {
     (
         backend {
@@ -98,10 +78,10 @@ macro_rules! handler {
         impl<B: Backend> Handler for Erased<B> {
             fn call<'a>(
                 &'a self,
-                row: &'static MethodRow,
+                spec: &'static MethodSpec,
                 params: &str
             ) -> Result<Work<'a, String>, RpcError> {
-                match row.name {
+                match spec.name {
                     $($name => {
                         let params = decode::<$params>(params)?;
                         Ok(Box::pin(async move { encode(&self.0.$call(params).await?) }))
@@ -140,22 +120,17 @@ macro_rules! handler {
 }
 for_each_method!(handler);
 
-/// The source of a request.
+/// The source of a request. Only a WebSocket has subscriptions and [`Wills`].
 #[derive(Clone, Copy)]
 pub(crate) struct Caller<'a> {
-    /// The client.
     pub(crate) client: &'a Client,
-    /// The connection's subscriptions, if it is a WebSocket.
     pub(crate) subscriptions: Option<&'a Subscriptions>,
-    /// The connection's wills, if it is a WebSocket.
     pub(crate) wills: Option<&'a Wills>,
     /// The address of this machine that the client has connected to.
     pub(crate) local: IpAddr,
-    /// Whether the request carries the node's admin token.
     pub(crate) admin: bool,
 }
 
-/// A reply's text with the memory held for it.
 pub(crate) struct Reply {
     pub(crate) text: String,
     /// The memory charged for the text. An error that refuses a whole request is not charged,
@@ -169,42 +144,32 @@ impl AsRef<[u8]> for Reply {
     }
 }
 
-/// The result of a request.
 #[derive(Default)]
 pub(crate) struct Answer {
     /// The reply, or `None` if all calls were notifications (calls without an id).
     pub(crate) reply: Option<Reply>,
-    /// Subscriptions to start after the reply.
     pub(crate) starts: Vec<Start>,
 }
 
 impl Answer {
-    /// Creates the answer to a request that has no valid calls.
     pub(crate) fn failed(error: &RpcError) -> Answer {
         Answer { reply: Some(uncharged_reply(failure(error))), starts: Vec::new() }
     }
 }
 
-/// A call's result as JSON, and the subscription to start if the call has created one.
 type CallResult = (String, Option<Start>);
 
-/// A call that is ready to run, or has been refused. It owns its decoded parameters and does not
-/// borrow the request.
 struct PreparedCall<'a> {
     /// The id as written; none for a notification.
     id: Option<String>,
-    /// The method's row in the method table, or `None` if the call names no known method.
-    row: Option<&'static MethodRow>,
-    /// The future that runs the call, or the reason why the call was refused.
+    spec: Option<&'static MethodSpec>,
     work: Result<Work<'a, CallResult>, RpcError>,
 }
 
-/// Processes the requests of one endpoint.
 pub(crate) struct Dispatcher {
     handler: Box<dyn Handler>,
     pub(crate) config: RpcConfig,
     pub(crate) clients: Arc<Clients>,
-    /// Counts calls and errors for the metrics.
     pub(crate) traffic: Traffic,
     /// The number of open calls on all WebSockets together.
     pub(crate) socket_calls: AtomicUsize,
@@ -226,7 +191,6 @@ impl Dispatcher {
         self.handler.health()
     }
 
-    /// Returns the text of `/metrics`. `connections` is the number of open connections.
     pub(crate) async fn metrics(&self, connections: usize) -> String {
         let (held, charged) = (self.clients.memory.used(), self.clients.charged());
         let (calls, errors) = (self.traffic.calls(), self.traffic.errors());
@@ -280,8 +244,6 @@ impl Dispatcher {
         answer
     }
 
-    /// Refuses a whole request. If the request is a single `call`, the reply carries that call's
-    /// id.
     fn refuse(&self, call: Option<&Call<'_>>, error: &RpcError) -> Answer {
         self.traffic.failed(error.kind);
         let id = call.and_then(|call| call.id).map(RawValue::get).filter(|id| id_allowed(id));
@@ -291,8 +253,7 @@ impl Dispatcher {
         }
     }
 
-    /// Parses a request into its calls. A request that is rejected as a whole costs the client as
-    /// much as one call.
+    /// A request that is rejected as a whole costs the client as much as one call.
     fn parse<'a>(&self, body: &'a [u8], caller: Caller<'_>) -> Result<Request<'a>, RpcError> {
         let pay_and_refuse = |error: RpcError| caller.client.pay(1).err().unwrap_or(error);
         let max = self.config.request_bytes_max;
@@ -319,7 +280,6 @@ impl Dispatcher {
         Ok(request)
     }
 
-    /// Runs a request that is not a batch. `calls` has exactly one element.
     async fn run_single(&self, calls: Vec<PreparedCall<'_>>, caller: Caller<'_>) -> Answer {
         let mut answer = Answer::default();
         for call in calls {
@@ -330,8 +290,6 @@ impl Dispatcher {
         answer
     }
 
-    /// Runs the calls of a batch concurrently, and joins their replies into a JSON array. A reply
-    /// that would make the array too long is replaced by an error.
     async fn run_batch(&self, calls: Vec<PreparedCall<'_>>, caller: Caller<'_>) -> Answer {
         let outcomes = join_all(calls.into_iter().map(|call| async move {
             let id = call.id.clone();
@@ -356,14 +314,13 @@ impl Dispatcher {
         Answer { reply: (text.len() > 2).then_some(Reply { text, charges }), starts }
     }
 
-    /// Validates a call's JSON-RPC fields, and prepares the call to run. `call` is `None` if the
-    /// client has sent something other than a JSON object. Invalid calls also count against the
-    /// rate limit.
+    /// `call` is `None` if the client has sent something other than a JSON object. Invalid calls
+    /// also count against the rate limit.
     fn begin<'a>(&'a self, call: Option<Call<'_>>, caller: Caller<'a>) -> PreparedCall<'a> {
         let invalid = |text: &str| RpcError::new(ErrorKind::InvalidRequest, text);
         let refuse = |id: Option<String>, text: &str| {
             let error = caller.client.pay(1).err().unwrap_or(invalid(text));
-            PreparedCall { id, row: None, work: Err(error) }
+            PreparedCall { id, spec: None, work: Err(error) }
         };
         let null_id = Some("null".to_owned());
         let Some(Call { jsonrpc, id, method, params, login }) = call else {
@@ -383,56 +340,54 @@ impl Dispatcher {
         let Some(method) = request::string(method) else {
             return refuse(id, "method must be a string");
         };
-        let row = methods::find(&method);
-        let work = match row {
-            Some(row) => self.prepare(row, params.map_or("{}", RawValue::get), login, caller),
+        let spec = methods::find(&method);
+        let work = match spec {
+            Some(spec) => self.prepare(spec, params.map_or("{}", RawValue::get), login, caller),
             None => caller.client.pay(1).and(Err(unknown_method(&method))),
         };
-        PreparedCall { id, row, work }
+        PreparedCall { id, spec, work }
     }
 
     /// Charges a call's price, checks its permission and its login, and returns the future that
     /// runs it. That future turns a panic or a timeout into an error.
     fn prepare<'a>(
         &'a self,
-        row: &'static MethodRow,
+        spec: &'static MethodSpec,
         params: &str,
         login: Option<&RawValue>,
         caller: Caller<'a>,
     ) -> Result<Work<'a, CallResult>, RpcError> {
-        self.traffic.called(row);
-        let params = row.by_name(params);
-        // A *free* client is exempt from the rate limit.
+        self.traffic.called(spec);
+        let params = spec.by_name(params);
         if !caller.client.is_free {
-            caller.client.pay(params.as_ref().map_or(row.cost, |params| row.cost_of(params)))?;
+            caller.client.pay(params.as_ref().map_or(spec.cost, |params| spec.cost_of(params)))?;
         }
-        if row.permission == Permission::Admin && !caller.admin {
-            return Err(unauthorized(row.name));
+        if spec.permission == Permission::Admin && !caller.admin {
+            return Err(unauthorized(spec.name));
         }
         let viewer = login.map(|login| self.verify_login(login, caller)).transpose()?;
-        // This is the default deadline. A method that has a `timeout_ms` parameter replaces it.
         let deadline = Some(after(Duration::from_millis(schema::TIMEOUT_MS_DEFAULT.into())));
         let context = Context { viewer, payer: caller.client.paying(Budget::Calls), deadline };
         let work =
-            AssertUnwindSafe(context.scope(self.route(row, &params?, caller)?)).catch_unwind();
+            AssertUnwindSafe(context.scope(self.route(spec, &params?, caller)?)).catch_unwind();
         let limit = Duration::from_millis(u64::from(self.config.call_timeout_ms));
         Ok(Box::pin(async move {
             match tokio::time::timeout(limit, work).await {
                 Ok(Ok(outcome)) => outcome,
                 Ok(Err(_panic)) => {
                     tracing::error!(
-                        method = row.name,
+                        method = spec.name,
                         "a method of the JSON-RPC back end panicked"
                     );
                     Err(RpcError::new(
                         ErrorKind::Internal,
-                        format!("{} has failed with an internal error", row.name),
+                        format!("{} has failed with an internal error", spec.name),
                     ))
                 }
                 Err(_elapsed) => {
                     let text =
-                        format!("{} did not answer within {} ms", row.name, limit.as_millis());
-                    Err(unknown_outcome(row, text))
+                        format!("{} did not answer within {} ms", spec.name, limit.as_millis());
+                    Err(unknown_outcome(spec, text))
                 }
             }
         }))
@@ -442,7 +397,6 @@ impl Dispatcher {
         self.handler.realm().genesis_hash
     }
 
-    /// Verifies the `login` field of a call, and returns the address of the key that signed it.
     fn verify_login(&self, login: &RawValue, caller: Caller<'_>) -> Result<Address, RpcError> {
         let text = request::string(Some(login))
             .ok_or_else(|| RpcError::new(ErrorKind::BadLogin, "login must be a string"))?;
@@ -464,15 +418,14 @@ impl Dispatcher {
         }
     }
 
-    /// Submits a will until it succeeds or fails permanently. The caller enforces the time limit.
+    /// The caller enforces the time limit.
     async fn submit_with_retries(&self, operation: &HexBytes) {
         while self.handler.submit(operation.clone()).await.is_err_and(|error| error.retryable) {
             tokio::time::sleep(WILL_PAUSE).await;
         }
     }
 
-    /// Waits for a call to finish. Returns its reply, unless it is a notification, and the
-    /// subscription to start, if any.
+    /// Waits for a call to finish, and returns its reply and the subscription to start, if any.
     ///
     /// The memory reserved for the call covers a short reply. A long reply is charged separately,
     /// whether it is a result or an error.
@@ -504,9 +457,9 @@ impl Dispatcher {
             }
             // There is no memory for the reply. A write has already run, so its error must not
             // suggest that the call was refused.
-            Err(error) => match call.row.filter(|row| row.permission == Permission::Write) {
-                Some(row) => unknown_outcome(
-                    row,
+            Err(error) => match call.spec.filter(|spec| spec.permission == Permission::Write) {
+                Some(spec) => unknown_outcome(
+                    spec,
                     format!("the call has run, but its reply was dropped: {}", error.message),
                 ),
                 None => error,
@@ -516,17 +469,14 @@ impl Dispatcher {
         (Some(uncharged_reply(envelope(&id, Err(error)))), None)
     }
 
-    /// Decodes a call's parameters, and returns the future that produces its result. The endpoint
-    /// itself handles discovery, subscriptions, login challenges, wills and the log level. All
-    /// other methods go to the back end.
     fn route<'a>(
         &'a self,
-        row: &'static MethodRow,
+        spec: &'static MethodSpec,
         params: &str,
         caller: Caller<'a>,
     ) -> Result<Work<'a, CallResult>, RpcError> {
         let now = |result: String| Ok(futures::future::ready(Ok((result, None))).boxed());
-        match row.name {
+        match spec.name {
             Discover::NAME => {
                 decode::<schema::Empty>(params)?;
                 now(openrpc::text().to_owned())
@@ -541,8 +491,8 @@ impl Dispatcher {
                         (request.topic, request.patches.unwrap_or_default());
                     let (memory, outlet) =
                         (caller.client.memory.clone(), subscriptions.outlet.clone());
-                    // These are the two ends of the subscription's queue. The connection's `outlet`
-                    // is a lock that keeps answers together if they change together.
+                    // The connection's `outlet` is a lock that keeps answers together if they
+                    // change together.
                     let (sink, source) =
                         EventSink::new(self.config.subscription_queue_max, memory, outlet);
                     if let Err(error) = self.handler.subscribe(request, sink).await {
@@ -564,7 +514,6 @@ impl Dispatcher {
                 now(encode(&login::challenge(&self.handler.realm()))?)
             }
             SetWill::NAME => {
-                // Deposit, replace or withdraw a will, and reply with the number of wills.
                 let wills = caller.wills.ok_or_else(websocket_only)?;
                 now(encode(&wills.set(
                     decode(params)?,
@@ -581,13 +530,12 @@ impl Dispatcher {
                 now(encode(&schema::LogFilterSet { before })?)
             }
             _ => {
-                let work = self.handler.call(row, params)?;
+                let work = self.handler.call(spec, params)?;
                 Ok(Box::pin(async move { Ok((work.await?, None)) }))
             }
         }
     }
 
-    /// Returns the error that replaces a reply which exceeds the configured size limit.
     fn response_too_large(&self) -> RpcError {
         let max = self.config.response_bytes_max;
         RpcError::new(
@@ -598,13 +546,11 @@ impl Dispatcher {
     }
 }
 
-/// Returns whether `id`, which is JSON text, is a string, a number or null, and is not too long.
 fn id_allowed(id: &str) -> bool {
     id.len() <= ID_BYTES_MAX
         && (id == "null" || id.starts_with(|first: char| "\"-0123456789".contains(first)))
 }
 
-/// Returns the error for a method name that the endpoint does not know.
 pub(super) fn unknown_method(name: &str) -> RpcError {
     RpcError::new(
         ErrorKind::UnknownMethod,
@@ -614,11 +560,10 @@ pub(super) fn unknown_method(name: &str) -> RpcError {
 
 /// Returns the error for a call that may have taken effect. It is retryable for every method but
 /// the faucet, where each call makes a new payment.
-fn unknown_outcome(row: &MethodRow, text: String) -> RpcError {
-    RpcError::new(ErrorKind::Timeout, text).retryable(row.name != CallFaucet::NAME)
+fn unknown_outcome(spec: &MethodSpec, text: String) -> RpcError {
+    RpcError::new(ErrorKind::Timeout, text).retryable(spec.name != CallFaucet::NAME)
 }
 
-/// Returns the error for an admin method that was called without a valid admin token.
 fn unauthorized(method: &str) -> RpcError {
     let text = format!(
         "{method} needs the token in admin.toml of the node's state directory, in the HTTP header \
@@ -627,7 +572,6 @@ fn unauthorized(method: &str) -> RpcError {
     RpcError::new(ErrorKind::Unauthorized, text)
 }
 
-/// Returns the error for a method that needs a WebSocket, but was called over plain HTTP.
 fn websocket_only() -> RpcError {
     RpcError::new(
         ErrorKind::NotAvailable,
@@ -635,7 +579,6 @@ fn websocket_only() -> RpcError {
     )
 }
 
-/// Returns the error for an oversized request, of which `got` bytes have been read.
 pub(crate) fn body_too_large(got: usize, max: usize) -> RpcError {
     RpcError::new(
         ErrorKind::BodyTooLarge,
@@ -648,14 +591,12 @@ fn malformed(error: &serde_json::Error) -> RpcError {
     RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"))
 }
 
-/// Serialises a method's result as JSON.
 fn encode<R: Serialize>(reply: &R) -> Result<String, RpcError> {
     serde_json::to_string(reply).map_err(|error| {
         RpcError::new(ErrorKind::Internal, format!("cannot encode the reply: {error}"))
     })
 }
 
-/// Builds a JSON-RPC response object. `id` and the result are already JSON text.
 fn envelope(id: &str, outcome: Result<String, RpcError>) -> String {
     let (name, value) = match outcome {
         Ok(result) => ("result", result),
@@ -664,12 +605,10 @@ fn envelope(id: &str, outcome: Result<String, RpcError>) -> String {
     [r#"{"jsonrpc":"2.0","id":"#, id, ",\"", name, "\":", &value, "}"].concat()
 }
 
-/// Wraps a short text as a reply for which no memory is charged.
 fn uncharged_reply(text: String) -> Reply {
     Reply { text, charges: Vec::new() }
 }
 
-/// Returns the text of an error reply with a null id, for a request that has no valid calls.
 pub(crate) fn failure(error: &RpcError) -> String {
     envelope("null", Err(error.clone()))
 }

@@ -4,8 +4,8 @@
 //! the announced length of a message unconditionally, and its buffers never shrink. So an attacker
 //! could tie up megabytes on each of 10,000 connections.
 //!
-//! This decoder instead reserves memory from the client's limit (a `Share`) as the bytes arrive.
-//! The reservation (a `Charge`) stays with the message. An idle connection has no buffer.
+//! This decoder instead reserves memory from the client's [`Share`] as the bytes arrive. An idle
+//! connection has no buffer.
 
 use smt_api::error::RpcError;
 use smt_api::memory::{Charge, Share};
@@ -15,13 +15,10 @@ pub(super) use tokio_tungstenite::tungstenite::protocol::frame::coding::{
     CloseCode, Control, Data, OpCode,
 };
 
-/// The maximum payload length of a control frame, in bytes.
 const CONTROL_BYTES_MAX: usize = 125;
 
-/// A text or binary message with its memory reservation, or the error if the reservation failed.
 type Message = Result<(Vec<u8>, Charge), RpcError>;
 
-/// What a client has sent.
 #[derive(Debug)]
 pub(super) enum Received {
     Message(Message),
@@ -29,27 +26,21 @@ pub(super) enum Received {
     Pong,
 }
 
-/// The reading half of a WebSocket.
 pub(super) struct Decoder {
     memory: Share,
-    /// The maximum length of a message.
     bytes_max: usize,
     input: Vec<u8>,
-    /// The number of bytes at the start of `input` that have been decoded.
     consumed: usize,
-    /// The frame whose payload has not fully arrived yet, if any.
     frame: Option<Frame>,
     /// The partly received message, and the total announced length of its frames so far.
     message: Option<(Message, usize)>,
 }
 
-/// A frame whose header has arrived.
 struct Frame {
     opcode: OpCode,
     is_final: bool,
     /// The frame's masking key, rotated so that its first byte applies to the next payload byte.
     mask: [u8; 4],
-    /// The number of payload bytes that have not been decoded yet.
     missing: usize,
 }
 
@@ -58,17 +49,14 @@ impl Decoder {
         Decoder { memory, bytes_max, input: Vec::new(), consumed: 0, frame: None, message: None }
     }
 
-    /// Adds bytes from the socket.
     pub(super) fn feed(&mut self, bytes: &[u8]) {
         self.input.extend_from_slice(bytes);
     }
 
-    /// Returns the number of payload bytes of the current frame that have not arrived yet.
     pub(super) fn missing(&self) -> usize {
         self.frame.as_ref().map_or(0, |frame| frame.missing)
     }
 
-    /// Returns whether a message has been partly received.
     pub(super) fn is_within_message(&self) -> bool {
         self.message.is_some()
     }
@@ -87,9 +75,8 @@ impl Decoder {
             }
             let (rest, mut control) =
                 (self.input.get(self.consumed..).unwrap_or_default(), Vec::new());
-            // Choose the bytes to consume and their destination. A control frame is consumed only
-            // once it is complete. Data is appended to the message as it arrives, or discarded if
-            // the message has no memory.
+            // A control frame is consumed only once it is complete. Data is appended to the message
+            // as it arrives, or discarded if the message has no memory.
             let (part, to) = match (frame.opcode, rest.get(..frame.missing), &mut self.message) {
                 (OpCode::Control(_), all, _) => (all.unwrap_or_default(), Some(&mut control)),
                 (_, all, Some((Ok((bytes, _)), _))) => (all.unwrap_or(rest), Some(bytes)),
@@ -107,7 +94,7 @@ impl Decoder {
             return match frame.opcode {
                 OpCode::Control(Control::Ping) => Ok(Some(Received::Ping(control))),
                 OpCode::Control(Control::Pong) => Ok(Some(Received::Pong)),
-                // This is a close frame. Its payload must be empty or begin with a two-byte code.
+                // The payload of a close frame must be empty or begin with a two-byte code.
                 OpCode::Control(_) if control.len() == 1 => Err(CloseCode::Protocol),
                 OpCode::Control(_) => Err(CloseCode::Normal),
                 OpCode::Data(_) if frame.is_final => {
@@ -116,13 +103,11 @@ impl Decoder {
                 OpCode::Data(_) => continue,
             };
         }
-        // Free the decoded bytes while waiting for more input.
         self.input =
             self.input.get(std::mem::take(&mut self.consumed)..).unwrap_or_default().to_vec();
         Ok(None)
     }
 
-    /// Returns the partly received frame if there is one, or else parses the next frame header.
     fn next_frame(&mut self) -> Result<Option<Frame>, CloseCode> {
         if self.frame.is_some() {
             return Ok(self.frame.take());
@@ -159,8 +144,8 @@ impl Decoder {
         Ok(Some(Frame { opcode, is_final, mask, missing }))
     }
 
-    /// Adds a frame's announced length to the message's length, and checks the size limit. No
-    /// memory is reserved yet, or an attacker could tie up memory by sending only headers.
+    /// Counts a frame's announced length against the size limit. No memory is reserved yet, or an
+    /// attacker could tie up memory by sending only headers.
     fn announce(&mut self, more: usize) -> Result<(), CloseCode> {
         let (begun, length) = self.message.take().unzip();
         let length = length.unwrap_or(0).saturating_add(more);
@@ -194,8 +179,6 @@ impl Decoder {
     }
 }
 
-/// Appends `part` to `to`, XORed with `mask`. Then rotates `mask`, so that it lines up with the
-/// next part of the same frame.
 fn unmask(part: &[u8], mask: &mut [u8; 4], to: &mut Vec<u8>) {
     let start = to.len();
     to.extend_from_slice(part);
@@ -207,7 +190,6 @@ fn unmask(part: &[u8], mask: &mut [u8; 4], to: &mut Vec<u8>) {
     mask.rotate_left(tail.len());
 }
 
-/// Appends `payload` to `to` as one unmasked frame, as a server sends it.
 pub(super) fn encode(opcode: OpCode, payload: &[u8], to: &mut Vec<u8>) {
     let (header, length) = (FrameHeader { opcode, ..FrameHeader::default() }, payload.len() as u64);
     to.reserve(header.len(length).saturating_add(payload.len()));

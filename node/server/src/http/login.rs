@@ -1,12 +1,8 @@
-//! Issues challenges and verifies logins. A *login* is a challenge and the endpoint's host name,
-//! signed with the client's key. Each call carries its own login, so the node keeps no sessions.
+//! Issues challenges and verifies [logins](smt_types::login). Each call carries its own login, so
+//! the node keeps no sessions.
 //!
 //! A session would not survive a reconnect or a load balancer, would allow only one key per
 //! connection, and would need a bound on its memory.
-//!
-//! Logins are checked against a `Realm`, which has the network's genesis hash, this node's identity
-//! and the current time. It also tells whether the network is *closed*, which means that only an
-//! object's owner can see the object's state.
 
 use smt_api::backend::Realm;
 use smt_api::error::{ErrorKind, RpcError};
@@ -18,7 +14,6 @@ use smt_types::{Address, Canonical as _};
 use std::net::IpAddr;
 use std::sync::LazyLock;
 
-/// How long a challenge is valid.
 const VALID_MS: u32 = 3_600_000;
 const VALID_US: u64 = VALID_MS as u64 * 1_000;
 
@@ -30,8 +25,8 @@ const SKEW_US: u64 = 60_000_000;
 /// signature takes longer than serving a cached read.
 static SIGNED: LazyLock<Cache<bool>> = LazyLock::new(|| Cache::new(16_384));
 
-/// Serves `smt_getChallenge`. A challenge names the network, this node and an expiry time, so the
-/// node can check it later without having stored it.
+/// A challenge names the network, this node and an expiry time, so the node can check it later
+/// without having stored it.
 pub(super) fn challenge(realm: &Realm) -> LoginChallenge {
     let expires_us = realm.time_us.saturating_add(VALID_US);
     let challenge = Challenge { genesis: realm.genesis_hash.0, node: realm.node, expires_us };

@@ -18,12 +18,10 @@ use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::host::without_port;
 
-/// The headers of the response to a browser's CORS preflight request.
 pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
     (header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("POST, GET")),
     (header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("content-type")),
-    // Browsers may cache the response for this many seconds. Without caching, they would send a
-    // preflight request before every call.
+    // Without caching, browsers would send a preflight request before every call.
     (header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("600")),
 ];
 
@@ -81,19 +79,16 @@ pub fn check(headers: &HeaderMap, path: &str, config: &RpcConfig) -> Result<(), 
     Ok(())
 }
 
-/// Returns whether a request for `host` is one for the wallet of a development network.
 pub(super) fn is_wallet(host: &str, config: &RpcConfig) -> bool {
     config.local_pages && without_port(host).eq_ignore_ascii_case(WALLET_HOST)
 }
 
-/// Returns the host and port of an origin, in the form that the `Host` header uses.
 fn authority(origin: &str) -> Option<&str> {
     origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"))
 }
 
-/// Returns whether a page comes from this machine. Names that end in `.localhost` count too,
-/// because browsers resolve them to loopback (RFC 6761). The command `object dev` gives each object
-/// such a name.
+/// Names that end in `.localhost` count as local, because browsers resolve them to loopback (RFC
+/// 6761).
 fn is_local(origin: &str) -> bool {
     let name = authority(origin).map(|authority| without_port(authority).to_ascii_lowercase());
     name.is_some_and(|name| {
@@ -101,8 +96,7 @@ fn is_local(origin: &str) -> bool {
     })
 }
 
-/// Returns whether the endpoint serves requests for `host`. IP addresses are always accepted,
-/// because DNS rebinding cannot affect them. A name must be `localhost` or in `allowed`.
+/// IP addresses are always accepted, because DNS rebinding cannot affect them.
 fn host_allowed(host: &str, allowed: &[String]) -> bool {
     let name = without_port(host);
     let bare = name.strip_prefix('[').and_then(|inner| inner.strip_suffix(']')).unwrap_or(name);

@@ -1,6 +1,5 @@
-//! Serves the files of the explorer, the web app that every node offers at `GET /`. The explorer
-//! uses the same API as all other clients. A development network also serves the web wallet, at
-//! [`WALLET_HOST`].
+//! Serves the files of the explorer, the web app that every node offers at `GET /`. A development
+//! network also serves the web wallet, at [`WALLET_HOST`].
 //!
 //! Their sources are in `node/explorer`, and `npm run build` there builds the files that are
 //! embedded here.
@@ -38,7 +37,6 @@ pub struct File {
     prepared: OnceLock<(String, Vec<u8>)>,
 }
 
-/// Creates a `File` whose content is compiled into the program.
 macro_rules! embed {
     ($name:expr, $content_type:literal, $path:literal) => {
         File {
@@ -73,7 +71,7 @@ pub static WALLET_FILES: [File; 3] = [
 /// the page verifies the node's answers. When a node serves the page itself, the hash is omitted,
 /// because a hash that comes from the node cannot be used to check that node.
 ///
-/// If `object` is given, the page shows the *workbench*, in which a developer who runs `object dev`
+/// If `object` is given, the page shows the workbench, in which a developer who runs `object dev`
 /// tries out that object.
 #[must_use]
 pub fn standalone_page(
@@ -147,7 +145,6 @@ fn find<'a>(files: &'a [File], name: &str) -> Option<&'a File> {
     files.iter().find(|file| file.name == name)
 }
 
-/// Returns the ETag and the gzipped form of a file's content.
 fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
     let mut compressed = Vec::new();
     GzEncoder::new(bytes, Compression::default())
@@ -166,7 +163,6 @@ fn is_plain_node_fetch(request: &HeaderMap) -> bool {
     has(header::USER_AGENT, "node") && has(header::ACCEPT_ENCODING, "gzip, deflate")
 }
 
-/// Returns whether an `Accept-Encoding` header lists gzip with a weight above zero.
 fn accepts_gzip(encodings: &HeaderValue) -> bool {
     encodings.to_str().unwrap_or_default().split(',').any(|encoding| {
         let (name, weight) = encoding.split_once(';').unwrap_or((encoding, "q=1"));

@@ -6,20 +6,16 @@ use ipnet::IpNet;
 use smt_base::host::network;
 use std::net::IpAddr;
 
-/// The header in which a proxy names its client.
 const FORWARDED_FOR: &str = "x-forwarded-for";
 
-/// A list of IP addresses and networks from a setting.
 #[derive(Debug)]
 pub(crate) struct Networks(Vec<IpNet>);
 
 impl Networks {
-    /// Parses IP addresses and networks, and skips the texts that [`network`] cannot parse.
     pub(crate) fn new(texts: &[String]) -> Networks {
         Networks(texts.iter().filter_map(|text| network(text)).collect())
     }
 
-    /// Returns whether `ip` is in one of the networks.
     pub(crate) fn has(&self, ip: IpAddr) -> bool {
         let ip = ip.to_canonical();
         self.0.iter().any(|network| network.contains(&ip))

@@ -20,7 +20,6 @@ pub(crate) struct Call<'a> {
     pub(crate) login: Option<&'a RawValue>,
 }
 
-/// Returns the value of a field if it is a JSON string.
 pub(crate) fn string(field: Option<&RawValue>) -> Option<String> {
     serde_json::from_str(field.filter(|field| field.get().starts_with('"'))?.get()).ok()
 }
@@ -28,18 +27,10 @@ pub(crate) fn string(field: Option<&RawValue>) -> Option<String> {
 /// A request's body: one call or a batch. An item that is not a JSON object is `None`.
 pub(crate) enum Request<'a> {
     One(Option<Call<'a>>),
-    Many {
-        /// The calls of the batch, up to the limit. Further calls are only counted.
-        calls: Vec<Option<Call<'a>>>,
-        /// Number of calls in the batch.
-        count: usize,
-    },
+    Many { calls: Vec<Option<Call<'a>>>, count: usize },
 }
 
-/// Decodes a body, with at most `calls_max` calls of a batch.
-///
-/// # Errors
-/// The body is not valid JSON.
+/// Keeps at most `calls_max` calls of a batch, and only counts the rest.
 pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_json::Error> {
     // Skip a byte order mark. The body may have one if it comes from a file, as with
     // `curl -d @FILE`.
@@ -78,7 +69,7 @@ macro_rules! scalars {
     };
 }
 
-/// Deserialises a `Request`. The value is the maximum number of calls to keep from a batch.
+/// Deserialises a `Request`, and keeps at most this many calls of a batch.
 struct RequestSeed(usize);
 
 impl<'de> DeserializeSeed<'de> for RequestSeed {
@@ -96,7 +87,6 @@ impl<'de> Visitor<'de> for RequestSeed {
         call(map).map(|call| Request::One(Some(call)))
     }
 
-    /// Reads a batch, keeping calls up to the limit.
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Request<'de>, A::Error> {
         let (mut calls, mut count) = (Vec::new(), 0usize);
         while calls.len() < self.0
@@ -105,7 +95,6 @@ impl<'de> Visitor<'de> for RequestSeed {
             calls.push(call);
             count = count.saturating_add(1);
         }
-        // Count the rest for the error message, but do not keep it.
         while list.next_element::<IgnoredAny>()?.is_some() {
             count = count.saturating_add(1);
         }
@@ -113,7 +102,6 @@ impl<'de> Visitor<'de> for RequestSeed {
     }
 }
 
-/// An element of a batch: a call, or `None` if the element is not a JSON object.
 struct Item<'a>(Option<Call<'a>>);
 
 impl<'de> Deserialize<'de> for Item<'de> {
@@ -137,7 +125,6 @@ impl<'de> Deserialize<'de> for Item<'de> {
     }
 }
 
-/// Collects the fields of a call from a JSON object, and skips unknown fields.
 fn call<'de, A: MapAccess<'de>>(mut map: A) -> Result<Call<'de>, A::Error> {
     let mut call = Call::default();
     while let Some(name) = map.next_key::<String>()? {

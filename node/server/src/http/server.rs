@@ -1,11 +1,7 @@
 //! The HTTP server: accepts connections, enforces their limits, and routes requests.
 //!
-//! Connections are limited in total and per IP address. A `Place` is a guard that counts one
-//! connection against its address's limit. A trusted reverse proxy is exempt from that limit, and
-//! each of its requests counts as a connection of the client behind it.
-//!
-//! Clients are also *charged*: the CPU time and memory that they use count against their limits. A
-//! `Payer` is the party that is charged for CPU time.
+//! Connections are limited in total and per IP address, by [`Places`]. A trusted reverse proxy is
+//! exempt from that limit, and each of its requests counts as a connection of the client behind it.
 //!
 //! The server uses hyper directly, and axum only for the body types. `axum::serve` does not offer
 //! the connection limit, header timeout and graceful shutdown that we need.
@@ -48,15 +44,12 @@ use tokio_util::sync::CancellationToken;
 /// gets one response: a health check, or an error that names the limit. At this maximum, a new
 /// excess connection replaces the oldest.
 const EXCESS_CONNECTIONS_MAX: usize = 32;
-/// The time limit for a connection that is beyond the limits.
 const EXCESS_TIMEOUT: Duration = Duration::from_secs(2);
-/// Content type of `/metrics`.
 const METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// Cost of a request to `/metrics`, in units of the rate limit.
+/// The costs of `/metrics` and of the explorer's files are in units of the rate limit.
 const SCRAPE_COST: u32 = 5;
 
-/// The cost of requesting one of the explorer's files, in units of the rate limit.
 const PAGE_COST: u32 = 5;
 /// The maximum length of a request line with its headers, in bytes. Every connection can use this
 /// much memory without being charged.
@@ -188,14 +181,10 @@ impl Drop for Server {
     }
 }
 
-/// The state that the accept loop and all connections share.
 struct Shared {
-    /// The number of connections.
     open: AtomicUsize,
     places: Arc<Places>,
-    /// The addresses of trusted reverse proxies.
     proxies: Networks,
-    /// The addresses that are exempt from the per-address limits on CPU time and memory.
     exempt: Networks,
     dispatcher: Arc<Dispatcher>,
     admin: Option<Admin>,
@@ -207,14 +196,10 @@ struct Shared {
 /// WebSocket.
 struct Peer {
     shared: Arc<Shared>,
-    /// The other end, which may be a proxy.
     client: Client,
     is_proxy: bool,
-    /// The address of this machine that the client has connected to.
     local: IpAddr,
-    /// The memory account of the connection alone.
     memory: Share,
-    /// Cancelled when the endpoint is full and closes this connection to admit another client.
     evicted: CancellationToken,
     /// The connection's place. A proxy has none, because each of its requests takes a place of the
     /// client behind it.
@@ -229,7 +214,6 @@ impl Drop for Peer {
     }
 }
 
-/// Accepts connections until the server stops, and spawns a task for each.
 async fn accept(
     listener: tokio::net::TcpListener,
     shared: Arc<Shared>,
@@ -257,8 +241,6 @@ async fn accept(
         };
         let (ip, evicted) = (peer.ip().to_canonical(), CancellationToken::new());
         let (clients, is_proxy) = (&shared.dispatcher.clients, shared.proxies.has(ip));
-        // Give the connection its own memory account. Local and exempt clients are free of the
-        // per-address limits, unless they are proxies.
         let memory = Share::of(&clients.memory);
         let client =
             clients.client(ip, (ip.is_loopback() || shared.exempt.has(ip)) && !is_proxy, &memory);
@@ -323,8 +305,6 @@ impl Shared {
         Ok(place)
     }
 
-    /// Counts one more connection of `ip`, or fails if that address or its network is at its limit.
-    /// `evicted` is cancelled if the connection is later chosen for eviction.
     fn place_for(&self, ip: IpAddr, evicted: &CancellationToken) -> Result<Place, RpcError> {
         self.places.enter(ip, evicted.clone()).map_err(|(network, max)| {
             self.dispatcher.traffic.failed(ErrorKind::TooManyConnections);
@@ -338,7 +318,6 @@ impl Shared {
     }
 }
 
-/// Returns hyper's HTTP/1 settings, with limits on the size of headers and the time to send them.
 fn http_builder(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
     let mut builder = hyper::server::conn::http1::Builder::new();
     builder
@@ -348,8 +327,6 @@ fn http_builder(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
     builder
 }
 
-/// Answers one request of a connection beyond the limits, and closes the connection. Health checks
-/// are served as usual, and all other requests get `error`.
 async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, payer: Payer, error: RpcError) {
     let service = service_fn(|request: Request<Incoming>| {
         let mut response = match request.uri().path() {
@@ -379,7 +356,6 @@ async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
         async move { Ok::<_, Infallible>(identify(request, &peer).await) }
     });
     let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
-    // Fail the connection if the client stops reading its responses.
     let stream = StallLimit::new(stream, Duration::from_millis(u64::from(config.write_timeout_ms)));
     let connection = http_builder(config.header_timeout_ms)
         .serve_connection(TokioIo::new(stream), service)
@@ -400,8 +376,6 @@ async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
     }
 }
 
-/// Identifies the client of a request, and handles the request. While a request from a proxy runs,
-/// it counts as one connection of the client behind the proxy.
 async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body> {
     if !peer.is_proxy {
         return handle(request, peer, peer.client.clone(), None).await;
@@ -413,8 +387,6 @@ async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body
         (known.unwrap_or(peer.client.ip), known.is_some_and(|ip| peer.shared.exempt.has(ip)));
     let client = peer.shared.dispatcher.clients.client(ip, is_free, &peer.memory);
     match peer.shared.place_for(ip, &peer.evicted) {
-        // `meter` charges the request's CPU time to the client, and pauses the request while the
-        // client is over its limit.
         Ok(place) => {
             client
                 .paying(Budget::Connections)
@@ -425,7 +397,6 @@ async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body
     }
 }
 
-/// Checks the headers `Host` and `Origin`, routes the request, and adds the CORS headers.
 async fn handle(
     request: Request<Incoming>,
     peer: &Arc<Peer>,
@@ -454,8 +425,8 @@ async fn handle(
     response
 }
 
-/// Passes a request to the handler for its path and HTTP method. `place` is set for a request from
-/// a proxy, and is held until the request or its WebSocket has ended.
+/// `place` is set for a request from a proxy, and is held until the request or its WebSocket has
+/// ended.
 async fn route(
     request: Request<Incoming>,
     peer: &Arc<Peer>,
@@ -498,8 +469,6 @@ async fn route(
     }
 }
 
-/// Returns the response for a file of the explorer, or of the wallet if the request is for its
-/// host.
 fn page(shared: &Shared, path: &str, headers: &HeaderMap) -> Option<Response<Body>> {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     if origin::is_wallet(host, &shared.dispatcher.config) {
@@ -509,20 +478,17 @@ fn page(shared: &Shared, path: &str, headers: &HeaderMap) -> Option<Response<Bod
     }
 }
 
-/// Returns whether a request is GET or HEAD. Both get the same response, and hyper leaves out the
-/// body for HEAD.
+/// GET and HEAD get the same response, and hyper leaves out the body for HEAD.
 fn is_get_or_head(request: &Request<Incoming>) -> bool {
     matches!(*request.method(), Method::GET | Method::HEAD)
 }
 
-/// Serves the liveness probe `/livez`.
 fn live(shared: &Shared) -> Response<Body> {
     let live = shared.dispatcher.health().live;
     let status = if live { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     json_response(status, json!({ "live": live }).to_string())
 }
 
-/// Serves the readiness probe `/readyz`, with the reasons if the node is not ready.
 fn ready(shared: &Shared) -> Response<Body> {
     let health = shared.dispatcher.health();
     let ready = health.readiness == Readiness::Ready;
@@ -534,8 +500,7 @@ fn ready(shared: &Shared) -> Response<Body> {
     )
 }
 
-/// Serves `/metrics`. The client is charged, because collecting the values takes time on the core
-/// thread.
+/// The client is charged, because collecting the values takes time on the core thread.
 async fn serve_metrics(client: &Client, shared: &Shared) -> Response<Body> {
     if let Err(error) = client.pay(SCRAPE_COST) {
         return error_response(StatusCode::TOO_MANY_REQUESTS, &error);
@@ -548,15 +513,12 @@ async fn serve_metrics(client: &Client, shared: &Shared) -> Response<Body> {
     response
 }
 
-/// Serves `POST /`: reads the body within the limits on size, memory and time, and runs its
-/// JSON-RPC calls. A request that contains only notifications gets `204 No Content`.
 async fn serve_rpc(request: Request<Incoming>, client: &Client, peer: &Peer) -> Response<Body> {
     let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
     let admin = shared
         .admin
         .as_ref()
         .is_some_and(|admin| token(request.headers()).is_some_and(|t| admin.is_token(t)));
-    // Reserve memory for the announced length, or for the maximum if none is announced.
     let length = request.body().size_hint().upper().and_then(|length| usize::try_from(length).ok());
     let expected = length.unwrap_or(usize::MAX).min(config.request_bytes_max);
     let mut charge = match client.memory.take(expected) {
@@ -597,13 +559,12 @@ async fn serve_rpc(request: Request<Incoming>, client: &Client, peer: &Peer) -> 
     }
 }
 
-/// Returns the token from the header `Authorization: Bearer TOKEN`.
 fn token(headers: &HeaderMap) -> Option<&[u8]> {
     headers.get(header::AUTHORIZATION)?.as_bytes().strip_prefix(b"Bearer ")
 }
 
-/// Reads a request's body into a buffer of `expected` bytes. Fails if the body is longer than
-/// `max`, after discarding the excess as described at `DRAIN_FACTOR`.
+/// Fails if the body is longer than `max`, after discarding the excess as described at
+/// `DRAIN_FACTOR`.
 async fn read_body(
     request: Request<Incoming>,
     expected: usize,
@@ -627,7 +588,6 @@ async fn read_body(
     if length > max { Err(body_too_large(length, max)) } else { Ok(body) }
 }
 
-/// Accepts an upgrade to a WebSocket, and spawns the task that serves it.
 fn upgrade(
     request: Request<Incoming>,
     peer: Arc<Peer>,
@@ -658,7 +618,6 @@ fn upgrade(
     response
 }
 
-/// Builds a JSON response that must not be cached.
 fn json_response(status: StatusCode, body: impl Into<Body>) -> Response<Body> {
     let mut response = Response::new(body.into());
     *response.status_mut() = status;

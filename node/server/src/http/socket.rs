@@ -28,12 +28,10 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Interval, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
-/// Time limit for the closing handshake.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The buffer size in bytes, both for reading ahead of the current message and for collecting
 /// output into one write.
 const BUFFER_BYTES: usize = 8 << 10;
-/// The maximum number of bytes of a long message that are read at once.
 const READ_BYTES_MAX: usize = 32 << 10;
 /// The number of loop iterations after which a connection yields to other tasks. An iteration
 /// handles at most one request and one reply.
@@ -48,8 +46,8 @@ const CALLS_GUARANTEED: usize = 2;
 /// server needs room for another client (`evicted`). `local` is the address that the client has
 /// connected to.
 ///
-/// Then submits the connection's wills: the operations that the client deposited for this moment.
-/// The connection still counts as open meanwhile, which bounds the number of wills being submitted.
+/// Then submits the connection's [`Wills`]. The connection still counts as open meanwhile, which
+/// bounds the number of wills being submitted.
 pub(crate) async fn run(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     dispatcher: &Dispatcher,
@@ -90,7 +88,6 @@ pub(crate) async fn run(
     futures::future::join(dispatcher.submit_wills(&wills, client), closing).await.1.ok();
 }
 
-/// The state of one WebSocket connection.
 struct Connection<'a, S> {
     stream: S,
     dispatcher: &'a Dispatcher,
@@ -98,7 +95,6 @@ struct Connection<'a, S> {
     subscriptions: &'a Subscriptions,
     decoder: Decoder,
     calls: FuturesUnordered<BoxFuture<'a, Answer>>,
-    /// The answers of finished calls that are waiting for room in `output`.
     answers: VecDeque<Answer>,
     output: Output,
     /// The payload of the client's newest ping, if we have not answered it yet.
@@ -122,12 +118,10 @@ impl Output {
         self.bytes.len() < BUFFER_BYTES
     }
 
-    /// Appends a control frame.
     fn control(&mut self, kind: Control, payload: &[u8]) {
         frames::encode(OpCode::Control(kind), payload, &mut self.bytes);
     }
 
-    /// Appends a message, and keeps its memory reserved until it is written.
     fn message(&mut self, kind: Data, payload: &[u8], charges: impl IntoIterator<Item = Charge>) {
         frames::encode(OpCode::Data(kind), payload, &mut self.bytes);
         self.charges.extend(charges);
@@ -135,28 +129,23 @@ impl Output {
 }
 
 impl<S> Connection<'_, S> {
-    /// Returns the number of requests that are running, or whose replies are not in the output yet.
     fn open_calls(&self) -> usize {
         self.calls.len().saturating_add(self.answers.len())
     }
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
-    /// Makes all the progress that is possible now. Returns `Ready` with the close code when the
-    /// connection must end.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<CloseCode> {
         self.make_progress(context).err().map_or(Poll::Pending, Poll::Ready)
     }
 
-    /// Sends due pings, reads requests, polls the running calls and writes the output, until
-    /// nothing makes progress. Returns the close code as an error if the connection must end.
+    /// Returns the close code as an error if the connection must end.
     fn make_progress(&mut self, context: &mut Context<'_>) -> Result<(), CloseCode> {
         self.subscriptions.register(context.waker());
         while self.pings.poll_tick(context).is_ready() {
             if self.may_read()
                 && self.last_message.elapsed() > self.pings.period().saturating_mul(2)
             {
-                // The client has been silent for two ping intervals.
                 return Err(CloseCode::Policy);
             }
             // Queue the ping even if the output is full. A client that only subscribes sends
@@ -182,8 +171,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
                 context.waker().wake_by_ref();
             }
         }
-        // Flush the remaining output. If the output is full, the loop above has just tried to write
-        // it.
+        // If the output is full, the loop above has just tried to write it.
         if self.output.has_room()
             && let Poll::Ready(written) = self.poll_write(context)
         {
@@ -192,20 +180,18 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Ok(())
     }
 
-    /// Returns whether to read more from the socket. Reading pauses while too many calls are open,
-    /// which slows the client down.
+    /// Reading pauses while too many calls are open, which slows the client down.
     fn may_read(&self) -> bool {
         let (own, all) = (self.open_calls(), self.dispatcher.socket_calls.load(Ordering::Relaxed));
         own < self.dispatcher.config.socket_calls_max
             && (own < CALLS_GUARANTEED || all < CALLS_SHARED)
     }
 
-    /// Handles one decoded message, or reads from the socket once if no message is complete.
-    /// Returns whether it made progress.
+    /// Handles one decoded message, or else reads from the socket once. Returns whether it made
+    /// progress.
     fn read(&mut self, context: &mut Context<'_>) -> Result<bool, CloseCode> {
         let Some(received) = self.decoder.decode()? else {
             let mut room = [MaybeUninit::uninit(); READ_BYTES_MAX];
-            // `missing` is the number of bytes that the current frame still lacks.
             let wanted = self.decoder.missing().clamp(BUFFER_BYTES, READ_BYTES_MAX);
             let mut buffer = ReadBuf::uninit(room.split_at_mut(wanted).0);
             match Pin::new(&mut self.stream).poll_read(context, &mut buffer) {
@@ -231,7 +217,6 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
                     Ok((body, charge)) => {
                         self.calls.push(self.dispatcher.process(body, charge, self.caller).boxed())
                     }
-                    // The decoder has discarded the message, because the client has no memory left.
                     Err(error) => self.answers.push_back(Answer::failed(&error)),
                 }
             }
@@ -258,8 +243,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         has_replied || has_notified
     }
 
-    /// Moves the oldest waiting reply to the output, and starts the subscriptions that it
-    /// announces. Returns `false` if no answer was waiting.
+    /// Moves the oldest waiting reply, if any, to the output, and starts the subscriptions that it
+    /// announces.
     fn reply(&mut self) -> bool {
         if !self.may_read() {
             // While we are not reading the socket, the client must not time out as silent.
@@ -277,7 +262,6 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         true
     }
 
-    /// Writes the whole output. The stream fails if the client accepts nothing for too long.
     fn poll_write(&mut self, context: &mut Context<'_>) -> Poll<Result<(), CloseCode>> {
         while let Some(rest @ [_, ..]) = self.output.bytes.get(self.output.written..) {
             match ready!(Pin::new(&mut self.stream).poll_write(context, rest)) {
@@ -289,8 +273,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Poll::Ready(Ok(()))
     }
 
-    /// Sends the replies that are ready, a closing notification for each subscription, and the
-    /// close frame. Calls that are still running get no reply.
+    /// Calls that are still running get no reply.
     async fn close(mut self, code: CloseCode) -> Result<(), CloseCode> {
         while self.reply() {}
         for Outgoing { kind, payload, charge } in self.subscriptions.end() {

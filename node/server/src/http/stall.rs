@@ -1,8 +1,7 @@
 //! Disconnects clients that do not read their responses.
 //!
 //! A client that sends a request and never reads the response would keep its connection forever,
-//! because the kernel has no time limit for that. So the server wraps each socket in a
-//! `StallLimit`, which fails a write that makes no progress for too long.
+//! because the kernel has no time limit for that.
 
 use std::future::Future;
 use std::io;
@@ -18,7 +17,6 @@ use tokio::time::{Sleep, sleep};
 pub(crate) struct StallLimit<T> {
     inner: T,
     limit: Duration,
-    /// The timer that runs while a write is blocked.
     stalled: Option<Pin<Box<Sleep>>>,
 }
 
@@ -27,8 +25,6 @@ impl<T> StallLimit<T> {
         StallLimit { inner, limit, stalled: None }
     }
 
-    /// Returns `progress` unchanged, unless writes have been pending for longer than the limit. The
-    /// first pending write starts the timer, and any completed write clears it.
     fn enforce_limit<R>(
         &mut self,
         context: &mut Context<'_>,

@@ -1,12 +1,8 @@
 //! The subscriptions of one WebSocket connection, and the encoding of their messages.
 //!
-//! A subscription delivers either events, or the changing *answer* of a watched getter. The node's
-//! services put these *deliveries* into the subscription's queue (its `EventSource`), and the
-//! connection's task takes them out here. Answers that change together are sent as one group of
-//! messages, so that the client can apply them at once.
-//!
-//! Subscriptions and unsent messages count against the client's memory limit (a `Share`). A
-//! `Charge` is a reservation of that memory.
+//! The node's services put events, or the changing answers of a watched getter, into a
+//! subscription's [`EventSource`], and the connection's task takes them out here. Answers that
+//! change together are sent as one group of messages, so that the client can apply them at once.
 
 use super::frames::Data;
 use crate::lock;
@@ -38,20 +34,16 @@ pub(crate) struct Start {
     pub(crate) source: EventSource,
 }
 
-/// A message of a subscription, with the memory held for it.
 pub(super) struct Outgoing {
     pub(super) kind: Data,
     pub(super) payload: Vec<u8>,
     pub(super) charge: Option<Charge>,
 }
 
-/// A subscription that has started.
 #[derive(Debug)]
 struct Active {
     start: Start,
-    /// Puts this subscription on the ready list when its queue gets a delivery.
     waker: Waker,
-    /// The version number of the last answer that was sent.
     sent: Option<u64>,
 }
 
@@ -81,11 +73,9 @@ impl Active {
         }
     }
 
-    /// Encodes a getter's answer in the state at `ordinal`.
-    ///
-    /// A client that wants patches gets a binary frame. The frame has a patch if `version` offers
-    /// one against the answer last sent, or else the whole answer. Other clients get a JSON
-    /// notification. A getter's error is always sent as JSON.
+    /// A client that wants patches gets a getter's answer as a binary frame. The frame has a patch
+    /// if `version` offers one against the answer last sent, or else the whole answer. Other
+    /// clients get a JSON notification. A getter's error is always sent as JSON.
     fn answer(&mut self, ordinal: u64, version: &Version, has_more: bool) -> Outgoing {
         let previous = self.sent.replace(version.number);
         let (answer, error) = match &version.outcome {
@@ -108,13 +98,10 @@ impl Active {
         self.notification(Some(event), None, has_more)
     }
 
-    /// Builds an `smt_subscription` notification. It carries either an `event`, or in `closed` the
-    /// reason why the subscription has ended.
     fn notification(&self, event: Option<Event>, closed: Option<&str>, has_more: bool) -> Outgoing {
         let Start { id, topic, .. } = self.start;
         let (closed, more) = (closed.map(ToOwned::to_owned), has_more.then_some(true));
         let params = Notification { subscription: id.to_string(), topic, event, closed, more };
-        // Events that are already JSON text are copied as they are.
         let params = serde_json::to_string(&params).unwrap_or_default();
         let text = format!(r#"{{"jsonrpc":"2.0","method":"smt_subscription","params":{params}}}"#);
         Outgoing { kind: Data::Text, payload: text.into_bytes(), charge: None }
@@ -129,8 +116,6 @@ struct Ready {
     task: AtomicWaker,
 }
 
-/// The waker of one subscription. It adds the subscription's id to the ready list and wakes the
-/// connection's task.
 struct Signal(Arc<Ready>, u64);
 
 impl Wake for Signal {
@@ -140,31 +125,21 @@ impl Wake for Signal {
     }
 }
 
-/// The subscriptions of a connection.
 #[derive(Debug, Default)]
 pub(crate) struct Subscriptions {
     table: Mutex<Table>,
     ready: Arc<Ready>,
-    /// A lock that a producer holds while it queues a group of answers, so that `take` never sees
-    /// only part of the group.
     pub(super) outlet: Outlet,
 }
 
-/// The subscriptions of a connection, and the counter for their ids.
 #[derive(Debug, Default)]
 struct Table {
     last_id: u64,
-    /// The subscriptions by id, each with its memory charge. A subscription is `None` until the
-    /// reply that announces its id has been written.
+    /// A subscription is `None` until the reply that announces its id has been written.
     active: BTreeMap<u64, (Option<Active>, Charge)>,
 }
 
 impl Subscriptions {
-    /// Reserves a subscription and returns its id.
-    ///
-    /// # Errors
-    /// `too_many_subscriptions` if the connection has `max` of them, or its client has no more
-    /// memory.
     pub(crate) fn reserve(&self, max: usize, memory: &Share) -> Result<u64, RpcError> {
         let too_many = |text| RpcError::new(ErrorKind::TooManySubscriptions, text).with("max", max);
         let mut table = lock(&self.table);
@@ -180,7 +155,6 @@ impl Subscriptions {
         Ok(id)
     }
 
-    /// Ends a subscription. Returns whether it existed.
     pub(crate) fn remove(&self, id: u64) -> bool {
         let mut table = lock(&self.table);
         let has_existed = table.active.remove(&id).is_some();
@@ -190,7 +164,6 @@ impl Subscriptions {
         has_existed
     }
 
-    /// Starts a reserved subscription, unless it was removed meanwhile.
     pub(super) fn start(&self, start: Start) {
         if let Some((entry, _)) = lock(&self.table).active.get_mut(&start.id) {
             lock(&self.ready.ids).push_back(start.id);
@@ -202,7 +175,6 @@ impl Subscriptions {
         }
     }
 
-    /// Registers `task` to be woken when there is more to [take](Self::take).
     pub(super) fn register(&self, task: &Waker) {
         self.ready.task.register(task);
     }
@@ -249,7 +221,6 @@ impl Subscriptions {
         messages
     }
 
-    /// Ends all subscriptions, and returns a closing notification for each that had started.
     pub(super) fn end(&self) -> Vec<Outgoing> {
         let mut table = lock(&self.table);
         let all = std::mem::take(&mut table.active).into_values().filter_map(|(active, _)| active);

@@ -20,14 +20,8 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
 /// worker hands its other tasks to such a thread. If none is free, those tasks wait.
 const READERS_MAX: usize = 8;
 
-/// The runtime that all endpoints of the process share. It is created on first use, and runs until
-/// `end` is called.
 static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 
-/// Returns a handle to the clients' runtime, and starts the runtime if necessary.
-///
-/// # Errors
-/// The threads cannot be started.
 pub(crate) fn handle() -> io::Result<Handle> {
     let mut runtime = lock(&RUNTIME);
     if let Some(runtime) = &*runtime {

@@ -9,7 +9,6 @@ use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::{for_each_method, schema};
 
-/// Generates `read_params` from the table of RPC methods.
 macro_rules! readers {
     (
         backend {
@@ -20,7 +19,6 @@ macro_rules! readers {
         }
         server { $($ignored:tt)* }
     ) => {
-        /// Decodes the parameters of a method as the dispatcher does.
         fn read_params(method: &str, params: &str) -> Result<(), RpcError> {
             match method {
                 $($name => decode::<$params>(params).map(drop),)*

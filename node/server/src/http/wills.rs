@@ -1,6 +1,4 @@
-//! Stores a WebSocket connection's *wills*: signed operations that the client deposits, and that
-//! the node submits when the connection ends. For example, a will can mark a user as offline. The
-//! term comes from MQTT.
+//! Stores the wills of a WebSocket connection.
 
 use crate::lock;
 use smt_api::backend::Realm;
@@ -16,8 +14,9 @@ use std::sync::Mutex;
 /// The approximate memory of a will besides its operation, in bytes.
 const ENTRY_BYTES: usize = 256;
 
-/// The wills of a connection, by the names that the client has given them. Each has its operation's
-/// bytes, and a reservation against the client's memory limit.
+/// A connection's *wills*, by the names that the client has given them. A will, as in MQTT, is a
+/// signed operation that the node submits when the connection ends, for example to mark a user as
+/// offline.
 #[derive(Default)]
 pub(crate) struct Wills(Mutex<BTreeMap<String, (HexBytes, Charge)>>);
 
@@ -45,15 +44,12 @@ impl Wills {
         Ok(WillCount { wills: u32::try_from(wills.len()).unwrap_or(u32::MAX) })
     }
 
-    /// Removes and returns all wills, each with its memory charge.
     pub(super) fn take(&self) -> Vec<(HexBytes, Charge)> {
         std::mem::take(&mut *lock(&self.0)).into_values().collect()
     }
 }
 
-/// Rejects a will with the wrong network, an unacceptable expiry or an invalid signature. This is
-/// checked at deposit time, because the client will be gone when the will is submitted. `realm` has
-/// this node's network, shard and current time.
+/// A will is checked at deposit time, because the client will be gone when it is submitted.
 fn check(
     SignedOperation { operation, signature }: &SignedOperation,
     realm: &Realm,

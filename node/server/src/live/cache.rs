@@ -1,17 +1,17 @@
 //! Caches recent answers of getters, so that reads and subscriptions need not rerun a getter whose
 //! inputs are unchanged.
 //!
-//! Writes never invalidate the cache. Instead, the code that looks an answer up passes in a
-//! *journal*, which lists the keys that recent log entries have changed. A cached answer is used
-//! only if none of the keys that its getter read has changed since the getter ran. So it is exactly
-//! the answer that running the getter again would give.
+//! Writes never invalidate the cache. Instead, the code that looks an answer up passes in the
+//! shard's change log. A cached answer is used only if none of the keys that its getter read has
+//! changed since the getter ran. So it is exactly the answer that running the getter again would
+//! give.
 //!
-//! The cache has a young and an old generation. New answers go into the young one. When that is
-//! full, it becomes the old generation, and the previous old generation is dropped.
+//! New answers go into a young generation. When that is full, it becomes the old generation, and
+//! the previous old generation is dropped.
 
 use super::Query;
 use crate::lock;
-use smt_ledger::objects::{Journal, Queried};
+use smt_ledger::objects::{ChangeLog, Queried};
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -19,27 +19,21 @@ use std::sync::{Arc, Mutex};
 /// The approximate memory of an entry besides its arguments, answer and keys, in bytes.
 const ENTRY_BYTES: usize = 384;
 
-/// The cached answers, by object, method, arguments and caller.
 pub(crate) struct Cache {
     generations: Mutex<Generations>,
-    /// The most memory that one generation may take, in bytes.
     generation_bytes: usize,
 }
 
-/// The cache's contents, behind its lock.
 #[derive(Default)]
 struct Generations {
     young: HashMap<Arc<Query>, Arc<Entry>>,
     young_bytes: usize,
-    /// The number of getter runs so far, for the metrics.
     runs: usize,
     old: HashMap<Arc<Query>, Arc<Entry>>,
     old_bytes: usize,
 }
 
-/// A cached answer.
 struct Entry {
-    /// The getter's result, and the keys that the getter has read.
     queried: Arc<Queried>,
     /// The newest position of the log at which the answer is known to be valid.
     position: AtomicU64,
@@ -47,18 +41,16 @@ struct Entry {
 }
 
 impl Cache {
-    /// Creates a cache whose answers take at most `bytes_max` bytes.
     pub(crate) fn new(bytes_max: usize) -> Cache {
         Cache { generations: Mutex::default(), generation_bytes: bytes_max / 2 }
     }
 
-    /// Returns the memory that the answers take, in bytes.
     pub(crate) fn bytes(&self) -> usize {
         let generations = lock(&self.generations);
         generations.young_bytes.saturating_add(generations.old_bytes)
     }
 
-    /// Returns the cached answer if it is still valid at the end of `journal`. Returns `None` if
+    /// Returns the cached answer if it is still valid at the end of `change_log`. Returns `None` if
     /// validating it would mean checking more than `keys_max` changed keys.
     ///
     /// A logged-in caller can also use the answer cached for the same query without a caller,
@@ -66,42 +58,39 @@ impl Cache {
     pub(crate) fn get(
         &self,
         query: &Query,
-        journal: &Journal,
+        change_log: &ChangeLog,
         keys_max: usize,
     ) -> Option<Arc<Queried>> {
-        self.find(query, journal, keys_max).or_else(|| {
+        self.find(query, change_log, keys_max).or_else(|| {
             query.caller?;
-            self.find(&query.anonymous(), journal, keys_max)
+            self.find(&query.anonymous(), change_log, keys_max)
                 .filter(|queried| !queried.has_read_caller)
         })
     }
 
-    /// Looks up exactly `query`, and validates its answer as `get` describes. Records how far the
-    /// answer is valid, so that the next lookup checks only newer changes.
-    fn find(&self, query: &Query, journal: &Journal, keys_max: usize) -> Option<Arc<Queried>> {
+    /// Records how far the answer is valid, so that the next lookup checks only newer changes.
+    fn find(&self, query: &Query, change_log: &ChangeLog, keys_max: usize) -> Option<Arc<Queried>> {
         let entry = {
             let generations = lock(&self.generations);
             generations.young.get(query).or_else(|| generations.old.get(query))?.clone()
         };
         let position = entry.position.load(Ordering::Relaxed);
-        // The answer cannot be validated if it is newer than the journal, or if the journal does
-        // not reach back to it.
+        // The answer cannot be validated if it is newer than the change log, or if the change log
+        // does not reach back to it.
         let mut changed =
-            journal.since(position).filter(|_| position <= journal.end())?.enumerate();
+            change_log.since(position).filter(|_| position <= change_log.end())?.enumerate();
         if changed.any(|(count, key)| count >= keys_max || entry.queried.reads.contains(key)) {
             return None;
         }
-        entry.position.fetch_max(journal.end(), Ordering::Relaxed);
+        entry.position.fetch_max(change_log.end(), Ordering::Relaxed);
         Some(entry.queried.clone())
     }
 
-    /// Returns the number of getter runs so far.
     pub(crate) fn runs(&self) -> usize {
         lock(&self.generations).runs
     }
 
-    /// Caches the answer of a getter that ran at `position` of the log, and counts the run. If the
-    /// getter has not read its caller's address, the answer is cached for all callers.
+    /// If the getter has not read its caller's address, the answer is cached for all callers.
     pub(crate) fn insert(&self, query: Arc<Query>, position: u64, queried: Arc<Queried>) {
         let is_shared = query.caller.is_some() && !queried.has_read_caller;
         let query = if is_shared { Arc::new(query.anonymous()) } else { query };
@@ -151,17 +140,18 @@ mod tests {
 
     #[test]
     fn answer_is_served_only_for_states_in_which_it_is_known_to_hold() {
-        let (cache, mut journal) = (Cache::new(16 << 20), Journal::after(5));
+        let (cache, mut change_log) = (Cache::new(16 << 20), ChangeLog::after(5));
         let query = insert(&cache, 1);
-        let hits = |journal: &Journal, keys_max| cache.get(&query, journal, keys_max).is_some();
+        let hits =
+            |change_log: &ChangeLog, keys_max| cache.get(&query, change_log, keys_max).is_some();
         assert_eq!(
-            [4, 5, 6].map(|position| hits(&Journal::after(position), 9)),
+            [4, 5, 6].map(|position| hits(&ChangeLog::after(position), 9)),
             [false, true, false]
         );
-        journal.push(6, vec![vec![3]]);
-        assert_eq!([0, 1, 0].map(|keys_max| hits(&journal, keys_max)), [false, true, true]);
-        journal.push(7, vec![vec![1, 0]]);
-        assert!(!hits(&journal, 9));
+        change_log.push(6, vec![vec![3]]);
+        assert_eq!([0, 1, 0].map(|keys_max| hits(&change_log, keys_max)), [false, true, true]);
+        change_log.push(7, vec![vec![1, 0]]);
+        assert!(!hits(&change_log, 9));
     }
 
     #[test]
@@ -169,7 +159,7 @@ mod tests {
         let cache = Cache::new(16 << 20);
         let queries: Vec<_> = (0..40).map(|method| insert(&cache, method)).collect();
         let kept =
-            queries.iter().filter_map(|query| cache.get(query, &Journal::after(5), 0)).count();
+            queries.iter().filter_map(|query| cache.get(query, &ChangeLog::after(5), 0)).count();
         assert!((8..=16).contains(&kept), "{kept}");
         assert_eq!(cache.bytes() >> 20, kept);
 

@@ -1,17 +1,14 @@
-//! Wakes the tasks that wait for a change of certain keys in one shard. Subscriptions use this to
-//! rerun a getter only when its answer may have changed.
+//! Wakes the tasks that wait for a change of certain keys in one shard.
 //!
-//! A *waiter* registers the keys and key ranges that a getter has read. A *feed* is the task that
-//! reports changes. It passes in the shard's *journal*, which lists the keys that recent log
-//! entries have changed.
+//! A [feed](crate::feeds) passes in the shard's change log.
 //!
 //! An index leads from a changed key to the waiters that may be affected: those that have read this
 //! key, and those that have read any range of the same object. Only these waiters are checked, each
-//! of them once. Other waiters cost nothing.
+//! of them once.
 
 use crate::lock;
 use smt_api::error::RpcError;
-use smt_ledger::objects::{Journal, ReadSet};
+use smt_ledger::objects::{ChangeLog, ReadSet};
 use smt_types::Address;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
@@ -22,29 +19,25 @@ use tokio::sync::{Notify, oneshot};
 /// why changes can no longer be followed.
 type Woken = Result<u64, RpcError>;
 
-/// A shared handle to the waiters of one shard.
 #[derive(Clone, Default)]
 pub(crate) struct Wakeups(Arc<Mutex<Table>>);
 
-/// The waiters and their index, behind the lock of `Wakeups`.
 #[derive(Default)]
 struct Table {
-    /// The newest journal from the feed. Up to its end, none of the current waiters' keys have
+    /// The newest change log from the feed. Up to its end, none of the current waiters' keys have
     /// changed.
-    journal: Journal,
-    /// The waiters by id, each with the keys that it has read and the channel that wakes it.
+    change_log: ChangeLog,
     waiters: BTreeMap<u64, (ReadSet, oneshot::Sender<Woken>)>,
     /// Pairs of the hash of a key or object, and the id of a waiter that has read it.
     index: BTreeSet<(u64, u64)>,
     hasher: RandomState,
     last_id: u64,
-    /// Whether a feed task is running.
     has_feed: bool,
-    /// Signals that the journal has grown.
     advanced: Arc<Notify>,
 }
 
-/// A registered wait for a change. Dropping it cancels the wait.
+/// A *waiter* waits for a change of the keys and key ranges that a getter has read. Dropping it
+/// cancels the wait.
 pub(crate) struct Waiter {
     wakeups: Wakeups,
     id: u64,
@@ -53,11 +46,9 @@ pub(crate) struct Waiter {
     woken: oneshot::Receiver<Woken>,
 }
 
-/// A handle with which other tasks can check whether a [`Waiter`] is still waiting. The number is
-/// the waiter's id.
+/// A handle with which other tasks can check whether a [`Waiter`] is still waiting.
 pub(crate) struct Probe(Wakeups, u64);
 
-/// Returns the address of the object that owns `key`, which is the key's prefix.
 fn object_of(key: &[u8]) -> &[u8] {
     key.get(..size_of::<Address>()).unwrap_or(key)
 }
@@ -72,7 +63,6 @@ fn anchors(reads: &ReadSet) -> impl Iterator<Item = &[u8]> {
 }
 
 impl Table {
-    /// Removes the waiter `id` from the table and the index, and sends it `woken`.
     fn wake(&mut self, id: u64, woken: Woken) {
         let Some((reads, waiter)) = self.waiters.remove(&id) else { return };
         for anchor in anchors(&reads) {
@@ -82,7 +72,6 @@ impl Table {
         drop(waiter.send(woken));
     }
 
-    /// Removes all waiters, and sends `woken` to each.
     fn wake_all(&mut self, woken: &Woken) {
         self.index.clear();
         std::mem::take(&mut self.waiters)
@@ -90,7 +79,6 @@ impl Table {
             .for_each(|(_, waiter)| drop(waiter.send(woken.clone())));
     }
 
-    /// Returns the ids of the waiters that have read any of `keys`.
     fn readers(&self, keys: &BTreeSet<&[u8]>) -> BTreeSet<u64> {
         let anchors: BTreeSet<&[u8]> = keys.iter().flat_map(|key| [*key, object_of(key)]).collect();
         let hashes = anchors.into_iter().map(|anchor| self.hasher.hash_one(anchor));
@@ -98,8 +86,8 @@ impl Table {
             .flat_map(|hash| self.index.range((hash, 0)..=(hash, u64::MAX)))
             .map(|(_, id)| *id)
             .collect();
-        // Test whether the changed keys overlap a waiter's reads. Untrusted users can make either
-        // set large, so iterate over the smaller one and search in the larger.
+        // Untrusted users can make either set large, so iterate over the smaller one and search in
+        // the larger.
         let has_read = |reads: &ReadSet| {
             if keys.len() < reads.ranges().len() {
                 return keys.iter().any(|key| reads.contains(key));
@@ -120,13 +108,13 @@ impl Wakeups {
     /// Registers a wait for a change of `reads` after the log position `since`.
     ///
     /// If no feed is running, this calls `start_feed`. The new feed must then call
-    /// [`Self::advance`] for as long as [`Self::wanted`] returns a journal.
+    /// [`Self::advance`] for as long as [`Self::wanted`] returns a change log.
     pub(crate) fn wait(&self, since: u64, reads: &ReadSet, start_feed: impl FnOnce()) -> Waiter {
         let (mut guard, (sender, woken)) = (lock(&self.0), oneshot::channel());
         let table = &mut *guard;
         table.last_id = table.last_id.wrapping_add(1);
         let id = table.last_id;
-        if table.journal.is_unchanged(since, reads) {
+        if table.change_log.is_unchanged(since, reads) {
             table.index.extend(anchors(reads).map(|anchor| (table.hasher.hash_one(anchor), id)));
             table.waiters.insert(id, (reads.clone(), sender));
         }
@@ -138,35 +126,35 @@ impl Wakeups {
         Waiter { wakeups: self.clone(), id, since, woken }
     }
 
-    /// Returns the journal known so far, for the feed to continue from. Returns `None` if nobody is
-    /// waiting, and the feed must then end.
-    pub(crate) fn wanted(&self) -> Option<Journal> {
+    /// Returns the change log known so far, for the feed to continue from. Returns `None` if nobody
+    /// is waiting, and the feed must then end.
+    pub(crate) fn wanted(&self) -> Option<ChangeLog> {
         let mut table = lock(&self.0);
         table.has_feed = !table.waiters.is_empty();
-        table.has_feed.then(|| table.journal.clone())
+        table.has_feed.then(|| table.change_log.clone())
     }
 
-    /// Adopts a newer journal, and wakes the waiters whose keys it lists as changed. If the journal
-    /// does not reach back far enough, as after a state sync, all waiters are woken.
-    pub(crate) fn advance(&self, journal: &Journal) {
+    /// Adopts a newer change log, and wakes the waiters whose keys it lists as changed. If the
+    /// change log does not reach back far enough, as after a state sync, all waiters are woken.
+    pub(crate) fn advance(&self, change_log: &ChangeLog) {
         let mut table = lock(&self.0);
-        let known = table.journal.end();
-        if journal.end() <= known {
+        let known = table.change_log.end();
+        if change_log.end() <= known {
             return;
         }
-        table.journal = journal.clone();
+        table.change_log = change_log.clone();
         table.advanced.notify_waiters();
-        let Some(keys) = journal.since(known).filter(|_| !table.waiters.is_empty()) else {
+        let Some(keys) = change_log.since(known).filter(|_| !table.waiters.is_empty()) else {
             return table.wake_all(&Ok(known));
         };
         table.readers(&keys.collect()).into_iter().for_each(|id| table.wake(id, Ok(known)));
     }
 
-    /// Fails all waiters when the feed has failed. Also forgets the journal, because the journal of
-    /// another shard comes from a remote replica, which may be faulty.
+    /// Fails all waiters when the feed has failed. Also forgets the change log, because the change
+    /// log of another shard comes from a remote replica, which may be faulty.
     pub(crate) fn fail(&self, error: RpcError) {
         let mut table = lock(&self.0);
-        table.journal = Journal::default();
+        table.change_log = ChangeLog::default();
         table.wake_all(&Err(error));
     }
 }
@@ -191,7 +179,7 @@ impl Probe {
         loop {
             let advanced = match &*lock(&self.0.0) {
                 table if !table.waiters.contains_key(&self.1) => return false,
-                table if table.journal.end() >= position => return true,
+                table if table.change_log.end() >= position => return true,
                 table => table.advanced.clone().notified_owned(),
             };
             advanced.await;
@@ -221,12 +209,12 @@ mod tests {
 
     #[test]
     fn write_wakes_only_those_who_have_read_its_key_even_if_they_come_late() {
-        let (wakeups, mut journal) = (Wakeups::default(), Journal::default());
+        let (wakeups, mut change_log) = (Wakeups::default(), ChangeLog::default());
         let ranges = [(1, 5, 5), (1, 4, 6), (1, 6, 6), (1, 6, 9), (2, 0, 9)];
         let early = ranges.map(|range| wait(&wakeups, 0, range));
         for (position, changed) in [(1, key(3, 5)), (2, key(1, 5))] {
-            journal.push(position, vec![changed]);
-            wakeups.advance(&journal);
+            change_log.push(position, vec![changed]);
+            wakeups.advance(&change_log);
         }
         for waiters in [early, ranges.map(|range| wait(&wakeups, 1, range))] {
             let woken = waiters.map(|mut waiter| waiter.changed().now_or_never());
@@ -237,14 +225,14 @@ mod tests {
 
     #[test]
     fn probe_vouches_only_for_positions_that_the_feed_has_reached() {
-        let (wakeups, mut journal) = (Wakeups::default(), Journal::default());
+        let (wakeups, mut change_log) = (Wakeups::default(), ChangeLog::default());
         let waiter = wait(&wakeups, 0, (1, 5, 5));
         for (position, changed, waits) in [(1, key(1, 4), true), (2, key(1, 5), false)] {
             let probe = waiter.probe();
             let mut asked = Box::pin(probe.waits_at(position));
             assert_eq!((&mut asked).now_or_never(), None);
-            journal.push(position, vec![changed]);
-            wakeups.advance(&journal);
+            change_log.push(position, vec![changed]);
+            wakeups.advance(&change_log);
             assert_eq!(asked.now_or_never(), Some(waits));
         }
     }
@@ -253,7 +241,7 @@ mod tests {
     fn state_sync_wakes_all() {
         let wakeups = Wakeups::default();
         let mut waiter = wait(&wakeups, 3, (1, 5, 5));
-        wakeups.advance(&Journal::after(9));
+        wakeups.advance(&ChangeLog::after(9));
         assert_eq!(waiter.changed().now_or_never(), Some(Ok(3)));
     }
 }

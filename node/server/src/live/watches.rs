@@ -1,17 +1,14 @@
-//! Lets all subscribers (*watchers*) of the same getter and arguments share one [`Watch`], so that
-//! the getter runs once for all of them. A `Member` is a watcher's subscription, and a `Run` is one
-//! result of the getter.
+//! Lets all subscribers of the same getter and arguments share one [`Watch`].
 //!
-//! The watch's memory and CPU time are *charged* to one watcher, which means that they count
-//! against that client's limits. This *payer* is the oldest watcher whose limits allow it.
+//! The watch's memory and CPU time are charged to the oldest watcher whose limits allow it.
 //!
-//! A watcher that has logged in first joins the *anonymous* watch, which runs the getter without a
+//! A watcher that has logged in first joins the anonymous watch, which runs the getter without a
 //! caller. If the getter turns out to read its caller's address, its answer may differ between
-//! callers. Then the logged-in watchers are *dismissed*, and each moves to a watch for its own
+//! callers. Then the logged-in watchers are dismissed, and each moves to a watch for its own
 //! address.
 
 use super::Query;
-use super::groups::{Member, Run};
+use super::groups::{Run, Subscriber};
 use crate::clients::Payer;
 use crate::{context, lock};
 use smt_api::memory::Charge;
@@ -20,34 +17,28 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::{Notify, oneshot};
 use tokio_util::sync::CancellationToken;
 
-/// All watches of this node, by query.
 #[derive(Default)]
 pub(crate) struct Watches(Mutex<HashMap<Arc<Query>, Arc<Watch>>>);
 
-/// A getter that is watched.
+/// A *watch* reruns one getter for all subscribers of the same query, its watchers.
 pub(crate) struct Watch {
     pub(crate) query: Arc<Query>,
-    /// Signals a new watcher.
     pub(crate) joined: Notify,
     /// Cancelled when the last watcher has left, or when the watch has failed.
     pub(crate) ended: CancellationToken,
     watchers: Mutex<Watchers>,
 }
 
-/// The watchers of one watch.
 #[derive(Default)]
 struct Watchers {
-    /// The watchers, numbered in the order in which they joined.
-    members: BTreeMap<u64, (Arc<Member>, Payer)>,
-    /// For each watcher with a login, the channel that tells it to move to a watch of its own.
+    subscribers: BTreeMap<u64, (Arc<Subscriber>, Payer)>,
     logged_in: BTreeMap<u64, oneshot::Sender<()>>,
-    /// The number that the next watcher gets.
     issued: u64,
     /// The number of the watcher that pays for the watch's memory, and its reservation.
     payer: Option<(u64, Charge)>,
 }
 
-/// One subscriber's membership in a watch. Dropping it leaves the watch.
+/// Dropping this leaves the watch, and passes its memory charge to another watcher.
 pub(crate) struct Watcher<'a> {
     watches: &'a Watches,
     pub(crate) watch: Arc<Watch>,
@@ -55,12 +46,12 @@ pub(crate) struct Watcher<'a> {
 }
 
 impl Watches {
-    /// Adds `member` to the watch of `query`, creating the watch if necessary. A watcher with a
-    /// login that joins an anonymous watch passes `dismissal`, which fires if it has to leave.
+    /// A watcher with a login that joins an anonymous watch passes `dismissal`, which fires if it
+    /// has to leave.
     pub(crate) fn join(
         &self,
         query: Query,
-        member: Arc<Member>,
+        subscriber: Arc<Subscriber>,
         dismissal: Option<oneshot::Sender<()>>,
     ) -> Watcher<'_> {
         let mut table = lock(&self.0);
@@ -76,7 +67,7 @@ impl Watches {
         let mut watchers = lock(&watch.watchers);
         let number = watchers.issued;
         watchers.issued = number.saturating_add(1);
-        watchers.members.insert(number, (member, context::payer()));
+        watchers.subscribers.insert(number, (subscriber, context::payer()));
         watchers.logged_in.extend(dismissal.map(|dismissal| (number, dismissal)));
         if number > 0 {
             watch.joined.notify_one();
@@ -86,8 +77,6 @@ impl Watches {
 }
 
 impl Watchers {
-    /// Sets the watch's memory reservation to `bytes`. If the current reservation is too small, the
-    /// watchers are tried from the oldest on, until one has enough memory.
     fn charge(&mut self, bytes: usize) {
         // Shrink the existing charge if it is large enough. If it were released first, another task
         // could take the memory before we reserve it again.
@@ -96,16 +85,15 @@ impl Watchers {
             return charge.shrink(bytes);
         }
         self.payer = None;
-        // `hold` reserves the memory. If a watcher has too little, it ends that subscription.
         self.payer = self
-            .members
+            .subscribers
             .iter()
-            .find_map(|(number, (member, _))| Some((*number, member.sink.hold(bytes)?)));
+            .find_map(|(number, (subscriber, _))| Some((*number, subscriber.sink.hold(bytes)?)));
     }
 }
 
 impl Watch {
-    /// Returns the number that the next watcher gets. All current watchers have lower numbers.
+    /// Returns a number above those of all current watchers, which the next one gets.
     pub(crate) fn issued(&self) -> u64 {
         lock(&self.watchers).issued
     }
@@ -118,7 +106,7 @@ impl Watch {
             payer.overdraft().is_none()
                 && refused.iter().all(|other| other.account() != payer.account())
         };
-        lock(&self.watchers).members.values().map(|(_, payer)| payer).find(can_pay).cloned()
+        lock(&self.watchers).subscribers.values().map(|(_, payer)| payer).find(can_pay).cloned()
     }
 
     /// Charges `bytes` of memory for the watch to the oldest watcher that can afford it. Watchers
@@ -127,11 +115,10 @@ impl Watch {
         lock(&self.watchers).charge(bytes);
     }
 
-    /// Removes the watchers that have a login, and tells them to move to a watch of their own.
     pub(crate) fn dismiss_logged_in(&self) {
         let mut watchers = lock(&self.watchers);
         for (number, dismissal) in std::mem::take(&mut watchers.logged_in) {
-            watchers.members.remove(&number);
+            watchers.subscribers.remove(&number);
             // The watcher may be leaving anyway.
             dismissal.send(()).ok();
         }
@@ -140,7 +127,10 @@ impl Watch {
     /// Passes a run to the watchers whose numbers are below `joined`, that is, those that joined
     /// before the run began.
     pub(crate) fn offer(&self, joined: u64, run: &Arc<Run>) {
-        lock(&self.watchers).members.range(..joined).for_each(|(_, (member, _))| member.offer(run));
+        lock(&self.watchers)
+            .subscribers
+            .range(..joined)
+            .for_each(|(_, (subscriber, _))| subscriber.offer(run));
     }
 }
 
@@ -153,11 +143,9 @@ impl Watcher<'_> {
 }
 
 impl Drop for Watcher<'_> {
-    /// Leaves the watch, and passes the memory charge to another watcher if this watcher was
-    /// paying. The last watcher to leave ends the watch.
     fn drop(&mut self) {
         let (mut table, mut watchers) = (lock(&self.watches.0), lock(&self.watch.watchers));
-        watchers.members.remove(&self.number);
+        watchers.subscribers.remove(&self.number);
         watchers.logged_in.remove(&self.number);
         if let Some(bytes) = watchers
             .payer
@@ -166,7 +154,7 @@ impl Drop for Watcher<'_> {
         {
             watchers.charge(bytes);
         }
-        if watchers.members.is_empty() {
+        if watchers.subscribers.is_empty() {
             self.watch.ended.cancel();
             // Remove only this very watch, because a failed watch may already have been replaced by
             // a new one.
@@ -194,9 +182,9 @@ mod tests {
                 caller: None,
             };
             let (group, state) = Default::default();
-            let member =
-                Arc::new(Member { query: Arc::new(query.anonymous()), sink, group, state });
-            (watches.join(query, member, None), source)
+            let subscriber =
+                Arc::new(Subscriber { query: Arc::new(query.anonymous()), sink, group, state });
+            (watches.join(query, subscriber, None), source)
         });
         assert!(first.0.is_first() && !second.0.is_first());
         let watch = first.0.watch.clone();

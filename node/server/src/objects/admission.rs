@@ -1,11 +1,10 @@
 //! Passes clients' operations to the core, and keeps guests from wasting a sponsor's gas.
 //!
-//! A guest is a caller whom the object does not list as a member, but whose gas the object's
-//! sponsor pays. All guests of a sponsor share one *allowance* of gas, which refills at a fixed
-//! rate. Anybody can be a guest, and the sponsor pays even if the call fails.
+//! All guests of a sponsor share one allowance of gas, which refills at a fixed rate. Anybody can
+//! be a guest, and the sponsor pays even if the call fails.
 //!
 //! So the gateway first runs a *trial* of a guest's call on a copy of its state, and charges the
-//! CPU time to the client. It *admits* the call only if the trial succeeds. The copy includes the
+//! CPU time to the client. It admits the call only if the trial succeeds. The copy includes the
 //! writes of the calls that were admitted earlier and have not run yet. Without those writes, many
 //! duplicates of a call that can succeed only once would all pass.
 //!
@@ -33,23 +32,18 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// The longest pause before a waiting call is checked again.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
 /// The number of most recently admitted calls whose writes a trial sees.
 const WRITES_MAX: usize = 128;
 
-/// A guest's call, for which the object's sponsor would pay.
 #[derive(Clone)]
 struct Guest {
     id: OperationId,
     operation: Operation,
-    /// The ids of the submitting client and of the IP networks that contain it, each with its
-    /// weight. [`Usage`] divides the allowance among them.
     parties: Vec<(Party, u32)>,
 }
 
-/// What a guest's call needs next.
 enum Step {
     /// The call must wait until the earlier calls in its lane have run, or until its object's
     /// upgrade has ended.
@@ -67,19 +61,15 @@ enum Step {
 /// A guest's call that has passed its trial, and has not run yet.
 struct Admitted {
     id: OperationId,
-    /// The gas that the trial has used.
     gas: u64,
-    /// The changes that the trial has made to the state.
     writes: Writes,
 }
 
-/// What the gateway knows about guests.
 #[derive(Default)]
 struct Guests {
     /// The admitted calls of each sponsor, oldest first. A call stays here even if its client
     /// disconnects. The core's mempool bounds their number.
     admitted: HashMap<Address, Vec<Admitted>>,
-    /// The gas that each client has recently cost each sponsor.
     usage: Usage,
 }
 
@@ -107,7 +97,6 @@ impl Drop for Ticket {
     }
 }
 
-/// The entry point through which clients' operations reach this replica's core.
 #[derive(Clone)]
 pub(super) struct Admission {
     node: Node,
@@ -138,7 +127,7 @@ impl Admission {
     }
 
     /// Checks a guest's call and runs its trial, waiting and retrying until the call can go to the
-    /// core. Returns the call's ticket, or `None` if the call needs no trial.
+    /// core.
     async fn admit(&self, signed: &SignedOperation) -> Result<Option<Ticket>, Rejected> {
         let operation = signed.operation.clone();
         let guest = Guest { id: operation.id(), operation, parties: context::payer().parties() };
@@ -169,8 +158,8 @@ impl Admission {
         }
     }
 
-    /// Returns the funds that the object can spend on `operation`, or `None` unless the caller is a
-    /// guest. The funds are computed at the time that the core would use.
+    /// Returns `None` unless the caller is a guest. The funds are computed at the time that the
+    /// core would use.
     fn guests_funds(&self, live: &LiveObjects, operation: &Operation) -> Option<Funds> {
         let agreed_us = self.node.handle.pulse().cut_us.max(live.time_us());
         let funds =
@@ -192,7 +181,6 @@ impl Admission {
         let mut guests = lock(&self.guests);
         let live = self.node.handle.live_objects()?;
         let found = live.lane(&operation.lane_id()).zip(self.guests_funds(&live, operation));
-        // If the object is gone or the caller is no longer a guest, leave the call to the core.
         let Some((lane, Funds { holder: sponsor, allowance, shortage, .. })) = found else {
             return Ok(Step::Submit(None));
         };
@@ -219,8 +207,7 @@ impl Admission {
         }
 
         // The allowance must cover this call and all admitted calls. This call counts as at least
-        // `CALL_GAS`, the cost of the most expensive call. If the allowance is too low, tell the
-        // client how long the missing gas takes to refill.
+        // `CALL_GAS`, the cost of the most expensive call.
         let promised = admitted.iter().map(|call| call.gas).fold(0, u64::saturating_add);
         let gas = tried.as_ref().filter(|tried| tried.outcome.is_ok()).map_or(0, |tried| tried.gas);
         if let Some(shortfall @ 1..) =
@@ -241,7 +228,6 @@ impl Admission {
             let text = "your network address has used its share of the rate at which the object \
                         pays for guests. Repeat the call later or pay with your own gas. The \
                         owner can raise the rate with `smt-node object rates`";
-            // With 0, the client is told the minimum wait.
             return Err(retry_later(text, 0).into());
         }
 
@@ -252,8 +238,8 @@ impl Admission {
         Ok(Step::Submit(Some(Ticket { guests: self.guests.clone(), sponsor, id })))
     }
 
-    /// Runs the trial of a guest's call on a copy of the newest state. It also admits the call
-    /// before returning, so that the next trial on this thread sees its writes.
+    /// Runs a trial, and admits the call before returning, so that the next trial on this thread
+    /// sees its writes.
     fn try_call(&self, guest: &Guest, sponsor: &Address) -> Result<Step, Rejected> {
         let Operation { object, method, fuel, expires_us, caller, ref arguments, .. } =
             guest.operation;
@@ -277,7 +263,6 @@ impl Admission {
             live.simulate(attempt, self.node.time_for_calls_us(live))
                 .ok_or(Rejected::Core(Unordered::UnknownObject))
         };
-        // `after` applies the admitted calls' writes to the copy.
         let tried = try_on(&live.clone().after(&ahead))?;
         if tried.outcome.is_ok() {
             check_fuel(fuel, tried.fuel)?;
@@ -307,8 +292,7 @@ fn check_fuel(declared: u64, used: u64) -> Result<(), RpcError> {
     Ok(())
 }
 
-/// Converts the replica's response to a submitted operation into a `Result`. `None` means that the
-/// replica is not processing operations.
+/// `None` means that the replica is not processing operations.
 fn into_result(outcome: Option<Outcome>) -> Result<Done, Rejected> {
     match outcome.ok_or_else(paused)? {
         Outcome::Core(answer) => answer.map_err(Rejected::Core),

@@ -1,8 +1,4 @@
 //! Turns what the core and the programs report about operations into errors for clients.
-//!
-//! An operation can fail in three places. The core can refuse to put it into the log (`Unordered`).
-//! Its program can fail when it runs (`Failure`). And a guest's call can fail its *trial*, a dry
-//! run with which the gateway protects the sponsor's gas.
 
 use smt_api::error::{ErrorKind, RpcError};
 use smt_consensus::Unordered;
@@ -16,16 +12,13 @@ use smt_types::{Address, Seq};
 /// again.
 const RETRY_MS_MIN: u64 = 100;
 
-/// The key in an error's `details` that marks the error as the failure of a trial.
 const TRIED: &str = "tried";
 
 /// Why an operation has no outcome at this replica.
 pub(super) enum Rejected {
-    /// The core has not put the operation into the log.
     Core(Unordered),
-    /// A guest's call has failed its trial.
+    /// A guest's call has failed its [trial](super::admission).
     Trial(Failure),
-    /// The caller's signature is invalid.
     Signature,
     Other(RpcError),
 }
@@ -52,7 +45,6 @@ impl Rejected {
         }
     }
 
-    /// Converts the refusal to the error that the client receives.
     pub(super) fn into_error(self) -> RpcError {
         match self {
             Rejected::Core(why) => unordered(&why),
@@ -72,15 +64,12 @@ pub(crate) fn is_unaccepted(error: &RpcError) -> bool {
         || error.details.contains_key(TRIED)
 }
 
-/// Returns the error for an operation that must wait `wait_us` microseconds, because a gas rate is
-/// used up.
 pub(super) fn retry_later(text: &str, wait_us: u64) -> RpcError {
     RpcError::new(ErrorKind::RateUsedUp, text)
         .with("retry_after_ms", wait_us.div_ceil(1_000).max(RETRY_MS_MIN))
 }
 
-/// Returns the error for an operation that has not run by the deadline. `seq` is the operation's
-/// seq, and `next` is the next seq of its lane.
+/// Returns the error for an operation that has not run by the deadline.
 pub(super) fn late(seq: Seq, next: Seq) -> RpcError {
     if next < seq {
         let text =
@@ -91,7 +80,6 @@ pub(super) fn late(seq: Seq, next: Seq) -> RpcError {
     RpcError::new(ErrorKind::Timeout, text)
 }
 
-/// Returns the error for a replica that is not processing operations at the moment.
 pub(super) fn paused() -> RpcError {
     RpcError::new(
         ErrorKind::ShardUnavailable,
@@ -99,9 +87,6 @@ pub(super) fn paused() -> RpcError {
     )
 }
 
-/// Returns a getter's answer, or converts its failure to an error. `viewer` is the address that the
-/// client has logged in with. If there is none and the getter demands a login, the error is
-/// `login_required`.
 pub(crate) fn answer_of(
     queried: &Queried,
     ordinal: u64,
@@ -115,14 +100,11 @@ pub(crate) fn answer_of(
     })
 }
 
-/// Returns the error for an operation that ran at `ordinal` and failed. Such an operation has used
-/// its seq.
+/// An operation that ran at `ordinal` and failed has used its seq.
 pub(super) fn failed(failure: &Failure, ordinal: u64) -> RpcError {
     of_failure(failure).with("ordinal", ordinal)
 }
 
-/// Returns the error for a failed call of a program, whether the call ran as an operation, a getter
-/// or a dry run.
 pub(super) fn of_failure(failure: &Failure) -> RpcError {
     let kind = match failure.cause {
         // Only a call from another program can hit an object that is being upgraded, and that
@@ -142,8 +124,6 @@ pub(super) fn of_failure(failure: &Failure) -> RpcError {
     }
 }
 
-/// Returns the error for an operation that the core has not put into the log, with details that
-/// help the client to recover.
 pub(super) fn unordered(why: &Unordered) -> RpcError {
     let text = why.to_string();
     match why {

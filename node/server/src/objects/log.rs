@@ -1,8 +1,5 @@
-//! Reads objects' past operations from the stored log, and converts them to the records that RPC
-//! methods such as `smt_getOperations` return.
-//!
-//! An entry of the log has a *position* and contains *items*, such as signed operations and
-//! scheduled calls. Each item has an *ordinal*, from which its entry's position can be derived.
+//! Reads objects' past operations from the stored log, and converts each [`Item`] to the record
+//! that clients receive.
 
 use super::errors::failed;
 use crate::node::store_error;
@@ -17,22 +14,19 @@ use smt_store::{Column, KeyRange, Order};
 use smt_types::address::Hrp;
 use smt_types::credit::Credit;
 use smt_types::log::{Entry, Item, ordinal, position_of};
-use smt_types::operation::{DueCall, NestedCall, Notes};
+use smt_types::operation::{DueCall, NestedCall, Outputs};
 use smt_types::{Address, Epoch, Payer, PaymentId, SignedOperation};
 use std::ops::Range;
 use std::sync::Arc;
 
-/// The approximate size of one page of operations or of state entries, in bytes.
 pub(super) const PAGE_BYTES: usize = 1 << 20;
 
 /// The approximate number of log bytes that one call scans. The limit is in bytes because untrusted
 /// users control the length of entries.
 const SCAN_BYTES: u64 = 4 << 20;
 
-/// A reader for the shard's log in the store.
 pub(super) struct Log {
     pub(super) handle: Arc<ReplicaHandle>,
-    /// The network's address prefix.
     pub(super) hrp: Hrp,
     /// The log's current term, to which the entries after the newest cut belong.
     pub(super) newest: Epoch,
@@ -51,8 +45,8 @@ impl Log {
         Some((stored::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
     }
 
-    /// Returns the operation at `ordinal`. If `object` is given, returns the operation from that
-    /// object's point of view, or `None` if it did not call that object.
+    /// If `object` is given, returns the operation from that object's point of view, or `None` if
+    /// it did not call that object.
     pub(super) fn operation_at(
         &self,
         ordinal: u64,
@@ -101,9 +95,8 @@ impl Log {
         Some(schema::Operations { operations, next: Decimal(next) })
     }
 
-    /// Returns the last `limit` operations of an object among `ordinals`, newest first. The store's
-    /// index by object tells which entries to read. `next` in the result is the exclusive upper
-    /// bound for the next page, or 0 if there is no further page.
+    /// Returns the last `limit` operations of an object among `ordinals`, newest first. `next` in
+    /// the result is the exclusive upper bound for the next page, or 0 if there is no further page.
     pub(super) fn page_back(
         &self,
         object: Address,
@@ -152,7 +145,6 @@ impl Log {
         let Some(last) = ordinals.clone().next_back() else { return Ok(Vec::new()) };
         let [first, end] = [position_of(ordinals.start).0, position_of(last).0.saturating_add(1)]
             .map(|position| stored::object_log_key(&object, position));
-        // This index has one key for each object and position. `number_of` extracts the position.
         let rows = self.handle.store().scan(
             Column::ObjectLog,
             &KeyRange::all().from(&first).before(&end),
@@ -166,7 +158,6 @@ impl Log {
             .collect())
     }
 
-    /// Returns the items of an entry that have called `object`, with their ordinals.
     fn items_of<'a>(
         &self,
         object: Address,
@@ -189,10 +180,10 @@ impl Log {
         let (reader, text) =
             (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
         let (id, mut outcome) = stored::outcome_at(&reader, ordinal, item)?;
-        // The *notes* are a call's outputs besides its answer. `log` has its debug lines, `calls`
-        // its nested calls, and `due` the method and arguments of a queued call.
-        let Notes { mut events, mut log, mut sent, calls, due, mut gas, awaited: _ } =
-            stored::notes(&reader, &id);
+        // `log` has the call's debug lines, `calls` its nested calls, and `due` the method and
+        // arguments of a queued call.
+        let Outputs { mut events, mut log, mut sent, calls, due, mut gas, awaited: _ } =
+            stored::outputs(&reader, &id);
         let (mut lane, mut credit, mut payer) = (None, None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {
             // The item ran at another object, which then called `object`. Show only that nested
@@ -285,7 +276,6 @@ impl Log {
     }
 }
 
-/// Returns the size of a log entry in bytes, as it counts against `SCAN_BYTES`.
 fn bytes_of(entry: &Entry) -> u64 {
     entry
         .items
@@ -294,7 +284,6 @@ fn bytes_of(entry: &Entry) -> u64 {
         .fold(ENTRY_BYTES, u64::saturating_add)
 }
 
-/// Splits an outcome into the `answer` and `error` fields of a record. Exactly one is `Some`.
 fn answer_or_error(
     outcome: smt_types::operation::Outcome,
     ordinal: u64,

@@ -15,7 +15,7 @@ use smt_consensus::ports::Reader;
 use smt_consensus::stored;
 use smt_replica::peers::forwarded::STEPS;
 use smt_types::credit::Credit;
-use smt_types::operation::Notes;
+use smt_types::operation::Outputs;
 use smt_types::{Address, Amount, OperationId, PaymentId, ShardAddress};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,12 +30,12 @@ pub(crate) struct Outcome {
     brought: Option<Refusal>,
     /// Whether the operation has answered with money, so that its reply runs in any case.
     has_refund: bool,
-    sent: Vec<Link>,
+    sent: Vec<SentStep>,
 }
 
 /// A step that an operation has begun.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct Link {
+struct SentStep {
     step: TraceStep,
     /// For a message to an object, the reply that will follow it.
     reply: Option<TraceStep>,
@@ -46,7 +46,6 @@ struct Link {
 /// The id of a step, and whether its recipient is an object.
 pub(crate) type Wanted = (Hex32, bool);
 
-/// Serves `smt_getTrace`.
 pub(crate) struct Tracer {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
@@ -54,7 +53,6 @@ pub(crate) struct Tracer {
 }
 
 impl Tracer {
-    /// Returns the trace of the operation `id`, which has run in `shard`.
     pub(crate) async fn trace(&self, shard: ShardAddress, id: Hex32) -> Result<Trace, RpcError> {
         let root = self.ask(shard, vec![(id, true)]).await?.pop().flatten();
         let (has_run, root) = (root.is_some(), root.unwrap_or_default());
@@ -65,7 +63,7 @@ impl Tracer {
             }
             level.truncate(TRACE_STEPS_MAX + 1);
             let (mut found, mut next) = (self.look_up(&level).await?, Vec::new());
-            for Link { mut step, reply, is_awaited } in level {
+            for SentStep { mut step, reply, is_awaited } in level {
                 let own = found.remove(&step.id.0);
                 let of_reply = reply.as_ref().and_then(|reply| found.remove(&reply.id.0));
                 // The network refuses some messages without running them, so only their replies
@@ -101,10 +99,9 @@ impl Tracer {
         Ok(Trace { progress, refusal, steps })
     }
 
-    /// Returns the known outcomes of some steps and of their replies, by id.
-    async fn look_up(&self, links: &[Link]) -> Result<BTreeMap<[u8; 32], Outcome>, RpcError> {
+    async fn look_up(&self, begun: &[SentStep]) -> Result<BTreeMap<[u8; 32], Outcome>, RpcError> {
         let mut by_shard = BTreeMap::<_, Vec<Wanted>>::new();
-        for step in links.iter().flat_map(|link| link.reply.iter().chain([&link.step])) {
+        for step in begun.iter().flat_map(|one| one.reply.iter().chain([&one.step])) {
             let to = self.node.address(&step.to)?;
             by_shard
                 .entry(to.shard(self.node.level()))
@@ -144,7 +141,6 @@ impl Tracer {
         Ok((0..wanted.len()).map(agreed).collect())
     }
 
-    /// Serves [`STEPS`]: returns the outcomes of steps in this replica's shard.
     pub(crate) async fn serve(
         &self,
         mut wanted: Vec<Wanted>,
@@ -155,15 +151,15 @@ impl Tracer {
             self.accounts.credited_epochs(to_keys.map(|(id, _)| (*id).into()).collect()).await;
         let node = self.node.clone();
         let read = move || {
-            // One link more than a trace holds is enough to show that it is too long.
-            let mut links_left = TRACE_STEPS_MAX + 1;
+            // One step more than a trace holds is enough to show that it is too long.
+            let mut steps_left = TRACE_STEPS_MAX + 1;
             let outcome = |(id, is_to_object): Wanted| {
                 if !is_to_object {
                     return credited.contains_key(&id.into()).then(Outcome::default);
                 }
                 let mut outcome = outcome(&node, operation_id(&node.committed(), id))?;
-                outcome.sent.truncate(links_left);
-                links_left = links_left.saturating_sub(outcome.sent.len());
+                outcome.sent.truncate(steps_left);
+                steps_left = steps_left.saturating_sub(outcome.sent.len());
                 Some(outcome)
             };
             wanted.into_iter().map(outcome).collect()
@@ -177,8 +173,7 @@ pub(super) fn operation_id(reader: &dyn Reader, id: Hex32) -> OperationId {
     stored::caused_by(reader, &id.into()).unwrap_or(OperationId(smt_types::Digest(id.0)))
 }
 
-/// Records a step's outcome, if it has one, and adds the steps that it has begun to `next`.
-fn settle(step: &mut TraceStep, outcome: Option<Outcome>, next: &mut Vec<Link>) {
+fn settle(step: &mut TraceStep, outcome: Option<Outcome>, next: &mut Vec<SentStep>) {
     let Some(Outcome { ran, failure, sent, .. }) = outcome else { return };
     (step.done, step.refusal) = (true, failure);
     step.ordinal = ran.map(|(ordinal, _)| Decimal(ordinal));
@@ -186,27 +181,25 @@ fn settle(step: &mut TraceStep, outcome: Option<Outcome>, next: &mut Vec<Link>) 
     step.method = ran.map(|(_, method)| method).filter(|method| *method != 0);
     let parent = Some(step.id);
     next.extend(
-        sent.into_iter().map(|link| Link { step: TraceStep { parent, ..link.step }, ..link }),
+        sent.into_iter().map(|one| SentStep { step: TraceStep { parent, ..one.step }, ..one }),
     );
 }
 
-/// Reads the outcome of an operation that has run in this shard.
 fn outcome(node: &Node, id: OperationId) -> Option<Outcome> {
     let (ordinal, result) = stored::outcome(&node.committed(), &id)?;
-    let notes = stored::notes(&node.committed(), &id);
+    let outputs = stored::outputs(&node.committed(), &id);
     let refusal = |(kind, text): (String, String)| Refusal { kind: kind.into(), text: text.into() };
-    let cause = notes.due.as_ref().and_then(|due| due.credit.as_ref());
+    let cause = outputs.due.as_ref().and_then(|due| due.credit.as_ref());
     Some(Outcome {
-        ran: Some((ordinal, notes.due.as_ref().map_or(0, |due| due.method))),
+        ran: Some((ordinal, outputs.due.as_ref().map_or(0, |due| due.method))),
         failure: result.err().map(|failure| refusal((failure.word().to_owned(), failure.text))),
         brought: cause.and_then(Credit::outcome).and_then(Result::err).map(refusal),
-        has_refund: notes.sent.first().is_some_and(|reply| reply.is_reply() && reply.has_money()),
-        sent: links(node, &notes),
+        has_refund: outputs.sent.first().is_some_and(|reply| reply.is_reply() && reply.has_money()),
+        sent: sent_steps(node, &outputs),
     })
 }
 
-/// Returns the steps that an operation has begun.
-fn links(node: &Node, Notes { sent, awaited, .. }: &Notes) -> Vec<Link> {
+fn sent_steps(node: &Node, Outputs { sent, awaited, .. }: &Outputs) -> Vec<SentStep> {
     let step = |id: PaymentId, to: &Address, amount: Amount, reply| TraceStep {
         id: id.into(),
         parent: None,
@@ -220,22 +213,22 @@ fn links(node: &Node, Notes { sent, awaited, .. }: &Notes) -> Vec<Link> {
         ordinal: None,
     };
     let reply = |id: PaymentId, sender: &Address| step(id.reply(), sender, Amount::ZERO, true);
-    let (mut links, mut awaited) = (Vec::new(), awaited.clone());
+    let (mut begun, mut awaited) = (Vec::new(), awaited.clone());
     for credit in sent.iter().filter(|credit| !credit.is_reply()) {
         let place =
             awaited.iter().position(|(by, seq, _)| (*by, *seq) == (credit.payer, credit.seq));
         let method = credit.call().map(|(method, _)| method);
-        links.push(Link {
+        begun.push(SentStep {
             step: TraceStep { method, ..step(credit.payment, &credit.payee, credit.amount, false) },
             reply: credit.payee.is_object().then(|| reply(credit.payment, &credit.payer)),
             is_awaited: place.map(|place| awaited.remove(place)).is_some(),
         });
     }
     // The rest are replies that the ledger has made up for payments to keys.
-    links.extend(awaited.iter().map(|(object, number, _)| Link {
+    begun.extend(awaited.iter().map(|(object, number, _)| SentStep {
         step: reply(PaymentId::of_message(object, *number), object),
         reply: None,
         is_awaited: false,
     }));
-    links
+    begun
 }

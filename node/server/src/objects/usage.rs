@@ -1,8 +1,7 @@
 //! Keeps one client from using up the gas that a sponsor provides for all guests.
 //!
-//! A sponsor's guests share one allowance of gas, which refills at a fixed rate. The *headroom* is
-//! what is left of that allowance, minus the cost of one call. A client's call is admitted only if
-//! the gas that this client has recently used is at most the headroom.
+//! The *headroom* is what is left of the guests' allowance, minus the cost of one call. A client's
+//! call is admitted only if the gas that this client has recently used is at most the headroom.
 //!
 //! As a client uses more gas, its usage rises and the headroom falls, so it is stopped before the
 //! allowance is empty. A client that is alone still gets the whole rate in the long run.
@@ -26,9 +25,8 @@ const ENTRIES_MAX: usize = 100_000;
 pub(super) struct Usage(HashMap<(Address, Party), (f64, Instant)>);
 
 impl Usage {
-    /// Returns whether a client is allowed another call. `parties` lists the client and the IP
-    /// networks that contain it, each with a multiplier. Each party's recent gas must be at most
-    /// `headroom` times its multiplier.
+    /// Each party's recent gas must be at most `headroom` times its
+    /// [weight](crate::clients::Payer::parties).
     pub(super) fn admits(
         &self,
         sponsor: Address,
@@ -41,7 +39,6 @@ impl Usage {
         })
     }
 
-    /// Adds the `gas` of an admitted call to the recent usage of each of `parties`.
     pub(super) fn add(
         &mut self,
         sponsor: Address,

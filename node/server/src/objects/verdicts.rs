@@ -18,7 +18,6 @@ use smt_types::{Bounded, Canonical as _, Committee, ReplicaIndex, Seq, Signature
 use std::collections::BTreeMap;
 
 impl Objects {
-    /// Serves `smt_getVerdict` at a replica of the object's shard.
     pub(crate) async fn get_verdict(
         &self,
         forwarder: &Forwarder,
@@ -91,7 +90,6 @@ impl Objects {
         Ok(CallId::of(operation))
     }
 
-    /// Serves [`FINDING`] for a replica that is collecting a verdict.
     pub(crate) async fn serve_finding(
         &self,
         query: FindingQuery,
@@ -102,7 +100,6 @@ impl Objects {
         self.find(call).await
     }
 
-    /// Has this replica sign what became of `call`.
     async fn find(&self, call: CallId) -> Result<FindingReply, RpcError> {
         let asked = self.node.ask(move |replica, disk| {
             let found = replica.finding(disk, call);
@@ -115,7 +112,6 @@ impl Objects {
     }
 }
 
-/// Decodes a finding, and returns it if `replica` has signed it as a member of `committee`.
 fn verified(
     reply: &FindingReply,
     committee: &Committee,

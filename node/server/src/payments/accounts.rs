@@ -1,9 +1,7 @@
 //! Answers queries about the accounts of this shard: their balances, their histories, and the
 //! payments that were credited to them.
 //!
-//! An account's *history* is an index in the store with one *row* for each payment that the account
-//! has made or received. Rows are sorted by epoch, and within an epoch the outgoing payments come
-//! first, by seq. The index thread writes the rows shortly after each cut.
+//! The index thread writes each account's [history](super::histories) shortly after each cut.
 
 use super::seq_search::SeqSearch;
 use crate::context;
@@ -25,13 +23,11 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Maximum number of incoming payments in an answer.
 const INCOMING_MAX: usize = 100;
 
 /// The maximum number of store reads that one RPC call can spend on finding payments by their seqs.
 pub(super) const HISTORY_READS_MAX: usize = 32_768;
 
-/// The accounts of this shard.
 pub(crate) struct Accounts {
     pub(crate) node: Node,
     pub(crate) proofs: Arc<ProofStore>,
@@ -39,9 +35,6 @@ pub(crate) struct Accounts {
 }
 
 impl Accounts {
-    /// Serves `smt_getAccount`: returns an account's balance and next seq, both in the live state
-    /// and at the newest cut. Also lists incoming payments from other shards that are not credited
-    /// yet.
     pub(crate) async fn get_account(
         &self,
         params: schema::ByAddress,
@@ -92,7 +85,6 @@ impl Accounts {
         })
     }
 
-    /// Fails on a node whose operator has turned account histories off.
     pub(super) fn check_histories(&self) -> Result<(), RpcError> {
         let text = "this node keeps no account histories (`account_histories` is false), and has \
                     found no replica of the shard that does; ask an endpoint that keeps them";
@@ -108,9 +100,8 @@ impl Accounts {
         self.node.first_in_store().max(stored::histories_since(&self.node.committed()))
     }
 
-    /// Looks up the payment that used `slot` in the payer's history. Each store read of the search
-    /// consumes one item of `reads`. Returns `None` if the history has no such payment, or if
-    /// `reads` runs out.
+    /// Looks up the payment that used `slot` in the payer's history. Each store read consumes one
+    /// item of `reads`. Returns `None` if the history has no such payment, or if `reads` runs out.
     pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
         let key = stored::paid_key(&slot.payer, self.last_paid_in(slot, reads)?, slot.seq);
         let reader = self.node.committed();
@@ -127,8 +118,7 @@ impl Accounts {
     }
 
     /// Returns the epoch of the payer's last payment at or before `slot`, or 0 if its history has
-    /// none. Each read of the store consumes one item of the budget `reads`, and the result is
-    /// `None` if that runs out.
+    /// none. The result is `None` if the budget `reads` runs out.
     pub(super) fn last_paid_in(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<Epoch> {
         let high = self.node.handle.status().epoch.saturating_add(2);
         self.seqs.last_paid_in(&self.node.committed(), slot, high, reads)
@@ -156,8 +146,6 @@ impl Accounts {
         matches!(record, Record::Credit(_)).then_some(epoch)
     }
 
-    /// Returns the epochs whose cuts credited the given payments from other shards. Payments that
-    /// are not credited are left out.
     pub(crate) async fn credited_epochs(
         &self,
         ids: BTreeSet<PaymentId>,
@@ -177,7 +165,6 @@ impl Accounts {
         let missing: Vec<PaymentId> =
             ids.into_iter().filter(|id| !found.contains_key(id)).collect();
         let stored = missing.iter().filter_map(|id| Some((*id, stored::credited(&reader, id)?)));
-        // `reading` keeps a long series of store reads from blocking other tasks.
         reading(missing.len(), || found.extend(stored));
         found
     }
@@ -188,8 +175,7 @@ impl Accounts {
         let (watch, ticket) =
             self.node.handle.events.watches.open(ids.iter().copied(), Stage::Credited);
         // We have subscribed to the payments' progress before this lookup, so no credit is missed:
-        // either the lookup finds it, or `watch` receives it later. `ticket.start` passes the
-        // lookup's results to `watch` as its initial state.
+        // either the lookup finds it, or `watch` receives it later.
         let found = self.credited_epochs(ids.iter().copied().collect()).await;
         let credited =
             |epoch: &Epoch| Reached { stage: Stage::Credited, epoch: Some(*epoch), final_at: None };

@@ -1,8 +1,4 @@
-//! Reads stored batches with their applied records, and builds receipts from them.
-//!
-//! An *applied record* is a replica's signed statement of which payments of a batch it has applied.
-//! It also names the *open epoch*, the epoch that was in progress at that replica at the time. A
-//! quorum of applied records makes a payment final, and forms its receipt.
+//! Reads stored batches with their [`Applied`] records, and builds receipts from them.
 
 use smt_consensus::{Reader, stored};
 use smt_types::batch::{BatchTree, Excerpt};
@@ -13,20 +9,16 @@ use smt_types::{Bounded, Digest, Epoch};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-/// The number of batches cached in [`RecentBatches`]. Each takes at most about 300 KiB.
+/// Each cached batch takes at most about 300 KiB.
 const RECENT_BATCHES_MAX: usize = 16;
 
-/// A stored batch with its applied records.
 pub(crate) struct BatchRecord {
     pub(crate) batch: Excerpt,
     applied: Vec<Applied>,
-    /// The Merkle tree over the batch's payments, computed when the first receipt needs it.
     tree: OnceLock<Option<BatchTree>>,
 }
 
 impl BatchRecord {
-    /// Reads the batch `digest` and its applied records, or returns `None` if the batch is not
-    /// stored.
     fn read(reader: &dyn Reader, digest: &Digest) -> Option<BatchRecord> {
         // Applied records are deleted together with their batch.
         let applied = stored::applied(reader, digest);
@@ -35,11 +27,10 @@ impl BatchRecord {
     }
 
     /// Selects a quorum of applied records for the payment at `index`, preferring those with the
-    /// earliest open epochs. Returns them sorted by replica, or `None` if there is no quorum.
+    /// earliest open epochs.
     fn select_quorum(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
         let mut parts: Vec<&Applied> =
             self.applied.iter().filter(|applied| applied.bits.get(index)).collect();
-        // With more signatures than needed, use those with the earliest epochs.
         parts.sort_by_key(|part| (part.open_epoch, part.replica));
         parts.truncate(quorum);
         if parts.len() < quorum {
@@ -55,8 +46,7 @@ impl BatchRecord {
         self.select_quorum(index, quorum)?.iter().map(|part| part.open_epoch).max()
     }
 
-    /// Builds the receipt of the payment at `index`. The caller still has to add the committee
-    /// hand-overs.
+    /// The caller still has to add the hand-overs.
     pub(crate) fn receipt(&self, index: u16, quorum: usize) -> Option<Receipt> {
         let payment = self.batch.payment(index)?.clone();
         let tree = self.tree.get_or_init(|| self.batch.tree());
@@ -83,7 +73,6 @@ impl BatchRecord {
 pub(crate) struct Batches(BTreeMap<Digest, Option<BatchRecord>>);
 
 impl Batches {
-    /// Returns the batch `digest` if this replica has it, and reads it from the store on first use.
     pub(crate) fn get(&mut self, reader: &dyn Reader, digest: &Digest) -> Option<&BatchRecord> {
         self.0.entry(*digest).or_insert_with(|| BatchRecord::read(reader, digest)).as_ref()
     }
@@ -98,8 +87,8 @@ impl RecentBatches {
         RecentBatches(Cache::new(RECENT_BATCHES_MAX))
     }
 
-    /// Builds the receipt of the payment at `index` in the batch `digest`. If the cached batch has
-    /// too few applied records, it is read again, because more may have arrived.
+    /// If the cached batch has too few applied records, it is read again, because more may have
+    /// arrived.
     pub(crate) fn receipt(
         &self,
         reader: &dyn Reader,

@@ -6,14 +6,12 @@ use smt_api::schema::Submitted;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-/// The result of one payment.
 pub(crate) type Outcome = Result<Submitted, RpcError>;
 
-/// Counts payments submitted at this replica, and their refusals.
 #[derive(Debug, Default)]
 pub(crate) struct Tally(Mutex<Totals>);
 
-/// The counts since the node started. `received` includes the refused payments.
+/// `received` includes the refused payments.
 #[derive(Debug, Default)]
 struct Totals {
     received: u64,
@@ -21,13 +19,10 @@ struct Totals {
 }
 
 impl Tally {
-    /// Counts the payments of a call that was refused entirely.
     pub(crate) fn refused(&self, kind: ErrorKind, payments: usize) {
         self.add(payments, std::iter::repeat_n(kind, payments));
     }
 
-    /// Counts each payment of an RPC call as received, and also as refused if its outcome is an
-    /// error.
     pub(crate) fn count(&self, outcomes: &[Outcome]) {
         self.add(
             outcomes.len(),
@@ -35,13 +30,11 @@ impl Tally {
         );
     }
 
-    /// Returns the number of payments received, and the number refused for each kind of error.
     pub(crate) fn read(&self) -> (u64, BTreeMap<ErrorKind, u64>) {
         let totals = lock(&self.0);
         (totals.received, totals.refused.clone())
     }
 
-    /// Adds `received` payments to the totals, and one refusal for each error kind in `refused`.
     fn add(&self, received: usize, refused: impl Iterator<Item = ErrorKind>) {
         // `lock` ignores poisoning, which is safe because a panic cannot leave the totals invalid.
         let mut totals = lock(&self.0);

@@ -1,7 +1,7 @@
-//! The *cursor* with which a client continues a *list*: an account's history, or the rows of a shard
+//! The *cursor* with which a client continues a list: an account's history, or the rows of a shard
 //! for an indexer. A cursor either continues exactly where it has stopped, or fails.
 //!
-//! Clients treat a cursor as opaque hex. It has these fields:
+//! Clients treat a cursor as opaque hex, which has these fields:
 //!
 //! | field | bytes | purpose |
 //! | --- | --- | --- |
@@ -35,17 +35,14 @@ pub(super) struct Position {
 }
 
 impl Position {
-    /// Returns the position after everything in `epoch`.
     pub(super) fn end_of(epoch: u64) -> Position {
         Position { epoch, place: (u8::MAX, u64::MAX) }
     }
 
-    /// Returns the position just before `first`, the first epoch that a node has.
     pub(super) fn before(first: u64) -> Position {
         Position::end_of(first.saturating_sub(1))
     }
 
-    /// Returns the same place in the epoch that is `epochs` later.
     pub(super) fn shifted(self, epochs: u64) -> Position {
         Position { epoch: self.epoch.saturating_add(epochs), ..self }
     }
@@ -57,7 +54,6 @@ impl Position {
         [&self.epoch.to_be_bytes()[..], &[kind], &number.to_be_bytes()].concat()
     }
 
-    /// Reads the position with which `bytes` end.
     pub(super) fn at_end_of(bytes: &[u8]) -> Option<Position> {
         let (rest, number) = bytes.split_last_chunk()?;
         let (kind, rest) = rest.split_last()?;
@@ -73,9 +69,7 @@ pub(crate) struct Cursor {
     pub(super) position: Position,
     /// A shard of the cursor's own network.
     pub(super) shard: ShardAddress,
-    /// The end of the account's address, or zeros in a shard's list.
     account: [u8; 4],
-    /// The start of the digest that fixes the position's epoch.
     header: [u8; 16],
 }
 
@@ -154,7 +148,6 @@ impl Cursor {
         })
     }
 
-    /// Returns the position with the running number of its epoch.
     pub(super) fn running(&self, node: &Node) -> Position {
         self.position.shifted(node.handle.lineage.generation(self.generation).offset)
     }

@@ -1,9 +1,8 @@
 //! Serves `smt_getEpochs`, with which external indexers read everything that the shard has decided,
 //! page by page.
 //!
-//! Each epoch is a list of *rows*, one for each payment, credit, void slot, operation and event. A
-//! page can end within an epoch, so its [`Cursor`] counts the rows that have been read there. After
-//! the last epoch of a shard whose network was restarted, the reply has a cursor for each
+//! A page can end within an epoch, so its [`Cursor`] counts the rows that have been read there.
+//! After the last epoch of a shard whose network was restarted, the reply has a cursor for each
 //! successor.
 
 use super::cursor::{Cursor, Position};
@@ -18,7 +17,6 @@ use smt_replica::lineage::Generation;
 use smt_replica::past::Past;
 use smt_types::{Epoch, Genesis, ShardAddress};
 
-/// The approximate JSON size, in bytes, at which a page is full.
 const PAGE_BYTES: usize = 1 << 20;
 
 /// The approximate JSON size of a row without its variable-length fields, in bytes.
@@ -46,8 +44,8 @@ pub(crate) fn shard_of(node: &Node, params: &EpochsQuery) -> Result<ShardAddress
     }
 }
 
-/// Answers `smt_getEpochs` from this node's store and archive. Waits until the next epoch is
-/// certified, and returns an empty page if the request's deadline passes first.
+/// Waits until the next epoch is certified, and returns an empty page if the request's deadline
+/// passes first.
 pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<EpochRows, RpcError> {
     let start = match (&params.cursor, params.epoch) {
         (Some(text), _) => Cursor::parse(&node.view.genesis, None, "cursor", text)?,
@@ -81,7 +79,6 @@ pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<Epoch
     };
     let past = generation.past.clone().ok_or_else(|| lacks(node, generation, first))?;
     let genesis = past.genesis().unwrap_or(&node.view.genesis).clone();
-    // Read on a getter thread, in a separate queue for reads of whole epochs.
     let page =
         getters::run(LineId::Epochs, move || read(&past, &genesis, Span { first, last }, skip));
     page.await?.map_err(|error| match error {
@@ -100,7 +97,6 @@ fn first_cursors(node: &Node, generation: usize, triangle: ShardAddress) -> Epoc
     EpochRows { next: first.collect(), ..EpochRows::default() }
 }
 
-/// Returns the cursor from which this shard's rows begin with `epoch`.
 async fn cursor_before(node: &Node, epoch: Epoch) -> Result<Cursor, RpcError> {
     let position = Position::before(epoch.0);
     if position.epoch > node.handle.past.newest() {
@@ -123,11 +119,9 @@ fn lacks(node: &Node, generation: &Generation, epoch: u64) -> RpcError {
 
 /// Returns the first epoch of the newest gapless run of epochs that this node can serve.
 fn first_readable(past: &Past) -> Epoch {
-    // Unite the epochs in the store with the indexed epochs in the archive.
     Epoch((&past.in_store() | &past.searchable()).last().map_or(0, |run| *run.start()))
 }
 
-/// Waits until a header of `epoch` or of a later one is certified. Returns the newest such epoch.
 async fn until_certified(node: &Node, epoch: u64) -> u64 {
     loop {
         let mut headers = node.handle.events.headers();
@@ -147,7 +141,6 @@ async fn until_certified(node: &Node, epoch: u64) -> u64 {
     }
 }
 
-/// Reads a page of the epochs in `span`, without the first `skip` rows of its first epoch.
 fn read(
     past: &Past,
     genesis: &Genesis,
@@ -186,8 +179,7 @@ fn read(
     Ok(page)
 }
 
-/// Adds a row to the page's list for its kind. Returns the size of the row's variable-length
-/// fields, in bytes.
+/// Adds a row to the page, and returns the size of its variable-length fields, in bytes.
 fn add(page: &mut EpochRows, row: Row) -> usize {
     match row {
         Row::Payment(row) => page.payments.push_mut(row).memo.0.len(),

@@ -1,7 +1,7 @@
 //! Pages through an account's *history*, the list of all changes of its balance. Recent epochs come
 //! from the store, and older epochs from the archive's files.
 //!
-//! Each *entry* of a history is one payment. Its [`Position`] consists of the epoch, the direction
+//! Each entry of a history is one payment. Its [`Position`] consists of the epoch, the direction
 //! (outgoing first) and a number. In the store, its key is the account's address and that position.
 //! Elsewhere in this file, epochs are running numbers, so a page crosses restarts like any epoch.
 //!
@@ -29,15 +29,11 @@ use smt_types::{Address, Epoch, SnapshotHeader};
 /// tenths of a second.
 const ARCHIVE_RECORDS_MAX: u64 = 100_000;
 
-/// Where a client wants a page to begin.
 #[derive(Clone, Copy)]
 enum Start {
-    /// At the newest entry, going back.
     Newest,
     Before(Position),
-    /// At the network's founding.
     Founding,
-    /// At the oldest entry that this node has.
     Oldest,
     After(Position),
 }
@@ -52,7 +48,6 @@ struct Query {
     limit: usize,
 }
 
-/// Entries with their positions, in the order of the query.
 #[derive(Default)]
 struct Page {
     entries: Vec<(Position, HistoryEntry)>,
@@ -78,14 +73,12 @@ impl Page {
 }
 
 impl Query {
-    /// Reads the page from the archived epochs of `span`.
     fn read_archive(&self, lineage: &Lineage, span: Span) -> Result<Page, RpcError> {
         let span = span.within(Span { first: self.after.epoch, last: self.before.epoch });
         // Ask for one more epoch than the limit, because the cursor's own epoch may have no entries
         // left.
         let (mut page, mut records, epochs_max) =
             (Page::default(), 0u64, self.limit.saturating_add(1));
-        // The archive's index lists the epochs in which the account has paid or was paid.
         let epochs = lineage.epochs_of(&self.address, span, self.order, epochs_max);
         for (epoch, count) in epochs.map_err(store_error)?.into_iter().zip(1..) {
             let decided = lineage.read(epoch).map_err(node::archive_error)?;
@@ -116,13 +109,11 @@ impl Query {
 }
 
 impl Accounts {
-    /// Serves `smt_getAccountHistory`.
     pub(crate) async fn get_account_history(
         &self,
         params: schema::AccountHistory,
     ) -> Result<schema::History, RpcError> {
         let address = self.node.address(&params.address)?;
-        // Fail if the operator has turned account histories off.
         self.check_histories()?;
         // Serve only epochs that the index thread has finished. A later epoch's entries may be
         // partly written, and a polling client would move its cursor past the missing entries.
@@ -168,7 +159,6 @@ impl Accounts {
         Ok(schema::History { first_epoch, ..self.for_client(address, page.entries, next).await? })
     }
 
-    /// Reads where the page begins, and checks a cursor against this node's headers.
     async fn start_of(
         &self,
         params: &schema::AccountHistory,
@@ -185,8 +175,6 @@ impl Accounts {
         })
     }
 
-    /// Returns the position of the cursor in the parameter `name`, which must belong to this
-    /// account's history.
     pub(super) async fn position_of(
         &self,
         address: &Address,
@@ -233,8 +221,8 @@ impl Accounts {
         self.first_in_store().max(self.node.handle.past.first_complete(thinned))
     }
 
-    /// Reads the page from the store. Also returns this network's first epoch that the store
-    /// covers; older ones must come from the archive.
+    /// Also returns this network's first epoch that the store covers. Older ones must come from the
+    /// archive.
     fn read_store(&self, query: &Query) -> Result<(Page, Epoch), RpcError> {
         let key = |position: Position| [&query.address.0[..], &position.to_bytes()].concat();
         let offset = self.node.running(Epoch(0));
@@ -270,8 +258,6 @@ impl Accounts {
         Ok((Page { entries, stop: stop.map(|stop| stop.shifted(offset)) }, first))
     }
 
-    /// Completes `recent`, a page read from the store, with entries of the epochs in `older`, which
-    /// only the archive has.
     async fn add_archive(&self, query: Query, recent: Page, older: Span) -> Result<Page, RpcError> {
         let is_descending = query.order == Order::Descending;
         let is_needed = older.last >= older.first.max(query.after.epoch)
@@ -291,7 +277,6 @@ impl Accounts {
         })
     }
 
-    /// Converts a page to its API type. Dates and cursors come from the headers of its epochs.
     async fn for_client(
         &self,
         address: Address,
@@ -329,9 +314,8 @@ impl Accounts {
     }
 }
 
-/// Converts an entry of the epoch of `header` to its API type. Adds the fee, and the payment's
-/// stage: `proven` up to the epoch `proven`, which a global proof covers, and otherwise
-/// `snapshotted` (in a cut) for an outgoing payment or `credited` for an incoming payment.
+/// Converts an entry of the epoch of `header` to its API type. A global proof covers the epochs up
+/// to `proven`.
 fn describe(
     node: &Node,
     generation: &Generation,
@@ -371,7 +355,6 @@ fn describe(
     }
 }
 
-/// Returns the error for a page whose epochs were pruned while it was being read.
 fn just_pruned() -> RpcError {
     let text = "this node has just deleted an epoch that the page needs; try again";
     RpcError::new(ErrorKind::ShardUnavailable, text)

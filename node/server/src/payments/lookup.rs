@@ -1,13 +1,7 @@
-//! Looks up payments by id, for `smt_getTransaction` and related methods. The API calls a payment a
-//! *transaction*, and its progress its *stage*. A payment's stage is `snapshotted` once its cut has
-//! a certified header, and `proven` once a global proof covers that cut.
+//! Looks up payments by id, and reports their [`Stage`]. The API calls a payment a transaction.
 //!
 //! Payments of this shard take one query to the core and one read per batch. For any other payment,
 //! the node searches the other shards, because an id does not reveal its shard.
-//!
-//! A cut decides each slot once: it either *joins* (includes) a payment, or *voids* the slot
-//! because the payer has signed two payments for it. A batch is *live* while the core keeps it in
-//! memory, waiting for cuts to decide its payments.
 
 use super::accounts::Accounts;
 use crate::convert::{self, hex32};
@@ -33,21 +27,19 @@ use smt_types::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// What this replica knows about a payment.
 enum Known {
     /// The payment is in a decided cut. The values are its batch's digest, its index in the batch,
     /// and the cut's epoch.
     Joined((Digest, u16, Epoch)),
     /// A cut has voided the payment's slot. The second value is the cut's epoch.
     Void(Box<SignedPayment>, Epoch),
-    /// The payment is in the mempool or in a live batch. In the second case, the pair has the
-    /// batch's digest and the payment's index in it.
+    /// The payment is in the mempool, or in a batch that cuts have not fully decided. In the second
+    /// case, the pair has the batch's digest and the payment's index in it.
     Live(Box<SignedPayment>, Option<(Digest, u16)>, Stage),
     /// This replica has stopped retrying the payment, and knows no batch that contains it.
     GivenUp(Box<SignedPayment>, Reject),
 }
 
-/// Which other nodes are asked for a payment.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Search {
     /// So many replicas of each shard that most are honest. No liar can then hide or invent
@@ -58,12 +50,10 @@ pub(crate) enum Search {
     EveryReplica,
 }
 
-/// Returns the error for a slot whose proof needs data that this node has deleted.
 fn no_seq_proof() -> RpcError {
     RpcError::new(ErrorKind::Pruned, "this node has deleted data needed to prove what took the seq")
 }
 
-/// The service that finds payments by id, in this shard and in others.
 pub(crate) struct Lookup {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
@@ -81,8 +71,7 @@ impl Lookup {
         search: Search,
     ) -> Result<schema::Transaction, RpcError> {
         let params = &schema::ById { id };
-        // Try this node first. If its state is outdated, `guard` turns "not found" into `behind`.
-        // `caveat` warns the client if the search covers only a part of the network.
+        // If this node's state is outdated, `guard` turns "not found" into `behind`.
         let mut failure =
             match self.node.guard::<GetTransaction>(self.get_transaction(params.clone())).await {
                 Err(error) if error.kind == ErrorKind::Pruned => error,
@@ -104,7 +93,6 @@ impl Lookup {
             _ => error,
         };
         // The search includes our own shard, because another replica may know more than this node.
-        // `homes` remembers in which shard an id was found, and that shard is asked first.
         let ask = |shard| async move {
             let found = if self.needs_majority(shard, search) {
                 self.median_in(shard, id).await
@@ -113,7 +101,7 @@ impl Lookup {
                 let is_valid = |found: &_| self.verified_home(id, found) == Some(shard);
                 self.forwarder.ask_shard_checked(shard, request, is_valid, |_| Vec::new()).await
             };
-            found.inspect(|_| self.forwarder.homes.note(&id.0, shard))
+            found.inspect(|_| self.forwarder.homes.remember(&id.0, shard))
         };
         match self
             .forwarder
@@ -140,12 +128,10 @@ impl Lookup {
         Err(failure)
     }
 
-    /// Returns whether `search` must ask several replicas of `shard`.
     fn needs_majority(&self, shard: ShardAddress, search: Search) -> bool {
         search == Search::EachShard && self.forwarder.may_lie(shard)
     }
 
-    /// Asks the replicas of `shard` for a payment, and returns the record with the median progress.
     async fn median_in(
         &self,
         shard: ShardAddress,
@@ -273,9 +259,7 @@ impl Lookup {
         self.prove_slot(slot.ok_or_else(no_seq_proof)?, taken).await
     }
 
-    /// Proves what the cut of the epoch `taken` has decided for `slot`: a payment, or a void.
     async fn prove_slot(&self, slot: Slot, taken: Epoch) -> Result<schema::SeqProof, RpcError> {
-        // Get the newest certified header, and the components of its state root.
         let (certified, parts) =
             self.node.at_certified(move |replica| Some(replica.ledger().parts())).await?;
         let header = &certified.header;
@@ -284,7 +268,6 @@ impl Lookup {
             let history = StoredHistory::new(&reader, header.epoch);
             let proof = SeqProof {
                 parts,
-                // Rebuild that epoch's transaction trie, and prove the slot's leaf in it.
                 slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()?,
             };
             // Verify the proof before returning it, because the store may lack some of the data if
@@ -301,7 +284,6 @@ impl Lookup {
         })
     }
 
-    /// Answers `smt_getTransaction` from this node's own data.
     pub(crate) async fn get_transaction(
         &self,
         params: schema::ById,
@@ -317,7 +299,6 @@ impl Lookup {
         Ok(found)
     }
 
-    /// Looks up one payment of this shard, also in the archive.
     pub(crate) async fn transaction(
         &self,
         id: &PaymentId,
@@ -340,8 +321,7 @@ impl Lookup {
         Ok(self.describe(id, &signed, stage, Some(epoch)))
     }
 
-    /// Builds a payment's record, leaving its batch position empty. `joined` is the epoch of the
-    /// cut that has decided its slot.
+    /// `joined` is the epoch of the cut that has decided the payment's slot.
     fn describe(
         &self,
         id: &PaymentId,
@@ -365,9 +345,8 @@ impl Lookup {
         }
     }
 
-    /// Looks up payments of this shard: first in the store, then in the core's memory, and then
-    /// among the payments that this replica has stopped retrying. Returns them in the order of
-    /// `ids`, with `None` for an unknown payment.
+    /// Looks up payments of this shard, and returns them in the order of `ids`, with `None` for an
+    /// unknown payment.
     async fn transactions(
         &self,
         ids: &[PaymentId],
@@ -381,7 +360,6 @@ impl Lookup {
             };
             Some((*id, joined.or_else(void)?))
         });
-        // `reading` keeps a long series of store reads from blocking other tasks.
         let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
         let missing: BTreeSet<PaymentId> =
             ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
@@ -432,8 +410,7 @@ impl Lookup {
     }
 
     /// Builds the reply for a payment from what is `known` about it. Returns `None` if a batch that
-    /// it needs is no longer stored. `batches` and `certified` cache reads of the store between the
-    /// payments of one call.
+    /// it needs is no longer stored.
     fn record(
         &self,
         id: &PaymentId,
@@ -446,7 +423,6 @@ impl Lookup {
                 (signed.as_ref().clone(), *position, *stage, None)
             }
             Known::GivenUp(signed, reject) => {
-                // The stage is `rejected`, `void` or `expired`, depending on the reason.
                 (signed.as_ref().clone(), None, end_stage(reject), None)
             }
             Known::Void(signed, epoch) => {

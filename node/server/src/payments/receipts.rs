@@ -1,8 +1,7 @@
-//! Builds the receipts of final payments. A receipt contains a quorum of *applied records*, the
-//! replicas' signed statements that they have applied the payment. For many payments of one batch,
-//! the batch and its applied records are read only once.
+//! Builds the [`Receipt`]s of final payments. For many payments of one batch, the batch and its
+//! applied records are read only once.
 //!
-//! A client also needs the *hand-overs* that lead from the genesis committee to the committee that
+//! A client also needs the hand-overs that lead from the genesis committee to the committee that
 //! signed. Within the node and between replicas, receipts omit them. They are added when a receipt
 //! is sent to a client ([`Receipts::for_client`]).
 
@@ -42,7 +41,6 @@ pub(crate) struct Wanted {
     pub(crate) slot: Option<Slot>,
 }
 
-/// Returns the error for a known payment whose receipt cannot be built yet.
 fn not_yet(id: &PaymentId) -> RpcError {
     let text = format!(
         "payment {id} is not final yet, or no replica that is connected here has its receipt"
@@ -59,7 +57,6 @@ fn verified(bytes: &[u8], id: PaymentId, succession: &Succession) -> Option<Rece
     (receipt.verify(signers, &RealChecker).ok()?.id() == id).then_some(receipt)
 }
 
-/// Builds the receipts of this shard's payments.
 pub(crate) struct Receipts {
     node: Node,
     forwarder: Arc<Forwarder>,
@@ -71,9 +68,9 @@ impl Receipts {
         Receipts { node, forwarder, recent_batches: RecentBatches::new() }
     }
 
-    /// Returns the digest of each payment's batch, and the payment's index in that batch. Searches
-    /// the store first, and then the core's memory. An item is `None` for an unknown payment, and
-    /// `Some(None)` for a known payment that is not in a batch yet.
+    /// Returns the digest of each payment's batch, and the payment's index in that batch. An item
+    /// is `None` for an unknown payment, and `Some(None)` for a known payment that is not in a
+    /// batch yet.
     async fn positions_of(
         &self,
         wanted: &[Wanted],
@@ -82,7 +79,6 @@ impl Receipts {
         let stored = wanted.iter().map(|payment| {
             stored::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index)))
         });
-        // `reading` keeps a long series of store reads from blocking other tasks.
         let mut positions: Vec<Option<Option<(Digest, u16)>>> =
             node::reading(wanted.len(), || stored.collect());
         let not_in_store: Vec<Wanted> =
@@ -121,8 +117,6 @@ impl Receipts {
         Ok(positions)
     }
 
-    /// Builds the receipts of this shard's payments from the local store alone, in the order of
-    /// `wanted`.
     async fn receipts(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let positions = match self.positions_of(wanted).await {
             Ok(positions) => positions,
@@ -173,7 +167,6 @@ impl Receipts {
                     .within(self.node.handle.timeout(Wait::Receipts));
                 let asked = self.forwarder.ask_replica(node, &request).await;
                 let Ok(found) = asked as Result<Vec<Option<HexBytes>>, RpcError> else { break };
-                // `reading` keeps the verification of many receipts from blocking other tasks.
                 node::reading(part.len(), || {
                     for (at, bytes) in part.iter().zip(found) {
                         let receipt = bytes
@@ -208,8 +201,6 @@ impl Receipts {
         Some(Receipt { hand_overs: Bounded::truncated(hand_overs), ..receipt.clone() })
     }
 
-    /// Returns the receipt of one payment for a client. An old payment's receipt comes from the
-    /// archive, and any other from this or another replica of the shard.
     pub(crate) async fn get_receipt(&self, params: ById) -> Result<ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
         if let Some(receipt) =
@@ -225,8 +216,7 @@ impl Receipts {
         })
     }
 
-    /// Serves [`RECEIPTS`], the request of another replica that lacks applied records. Returns each
-    /// encoded receipt, or `None` where this replica cannot build it either.
+    /// Serves [`RECEIPTS`], the request of another replica that lacks applied records.
     pub(crate) async fn for_replica(&self, params: ByIds) -> Vec<Option<HexBytes>> {
         let wanted: Vec<_> =
             params.ids.into_iter().map(|id| Wanted { id: id.into(), slot: None }).collect();
@@ -245,7 +235,6 @@ impl Receipts {
         finals: Vec<(Wanted, Option<(Digest, u16)>)>,
     ) -> HashMap<PaymentId, Receipt> {
         let (mut receipts, mut lacking) = (HashMap::new(), Vec::new());
-        // First try the cache of recent batches. `reading` keeps this from blocking other tasks.
         node::reading(finals.len(), || {
             for (payment, position) in finals {
                 match position.and_then(|position| {

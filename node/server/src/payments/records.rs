@@ -1,8 +1,5 @@
-//! Builds *history receipts*, which prove against a certified header that this shard's history
-//! contains a record.
-//!
-//! A record is either a credit or the outcome of an operation. An object's reply to a user's
-//! payment is a credit too.
+//! Builds the [`HistoryReceipt`]s of this shard's credits and operations. An object's reply to a
+//! user's payment is a credit too.
 
 use super::accounts::Accounts;
 use crate::context;
@@ -23,7 +20,6 @@ use smt_types::{
 };
 use std::sync::Arc;
 
-/// Makes history receipts.
 pub(crate) struct Records {
     pub(crate) node: Node,
     pub(crate) paths: Arc<Paths>,
@@ -31,14 +27,12 @@ pub(crate) struct Records {
 }
 
 impl Records {
-    /// Serves `smt_getOutcome`. A payment to an object can call a method, and the object replies
-    /// with an answer or a refusal. This waits until a cut has recorded that reply, and returns it
-    /// with its history receipt.
+    /// Waits until a cut has recorded an object's reply to a payment, and returns the reply with
+    /// its history receipt.
     pub(crate) async fn get_outcome(
         &self,
         params: schema::OutcomeQuery,
     ) -> Result<schema::MessageOutcome, RpcError> {
-        // The id of the reply is derived from the id of the payment.
         let id = PaymentId::from(params.id).reply();
         let Ok(epoch) =
             tokio::time::timeout_at(context::deadline(), self.until_recorded(&id)).await
@@ -93,9 +87,8 @@ impl Records {
         }
         let receipt = match self.accounts.credited_epoch(&params.id.into()).await {
             Some(epoch) => self.prove_credit(params.id.into(), epoch).await?,
-            // On a closed network, an object's data is private to its owner. Such a network gives
-            // no receipts for operations, because they would reveal the events of other owners'
-            // objects.
+            // A closed network gives no receipts for operations, because they would reveal the
+            // events of other owners' objects.
             None if self.node.view.genesis.is_closed() => {
                 let text = "no cut has a credit with this id, and a closed network gives no \
                             receipts for operations";
@@ -107,7 +100,7 @@ impl Records {
     }
 
     /// Returns a suffix for a "not found" message, which warns that the record may be older than
-    /// what this node keeps. It is empty if the node keeps everything.
+    /// what this node keeps.
     fn caveat(&self) -> String {
         match self.node.first_kept() {
             Epoch(0) => String::new(),
@@ -117,8 +110,6 @@ impl Records {
         }
     }
 
-    /// Waits until a cut has recorded the credit `id`, and returns that cut's epoch. It checks
-    /// again after each new header of this shard.
     async fn until_recorded(&self, id: &PaymentId) -> Epoch {
         loop {
             let mut headers = self.node.handle.events.headers();
@@ -134,20 +125,16 @@ impl Records {
         }
     }
 
-    /// Returns the epoch of the cut that contains an operation, and the operation's record. Returns
-    /// `None` if the store has no such cut.
     fn operation(&self, id: OperationId) -> Option<(Epoch, Record)> {
         let reader = self.node.committed();
         let (ordinal, outcome) = stored::outcome(&reader, &id)?;
         let (epoch, ..) = stored::log_cut(&reader, position_of(ordinal).0)?;
         Some((
             epoch,
-            Record::of_operation(id, ordinal, &outcome, &stored::notes(&reader, &id).events),
+            Record::of_operation(id, ordinal, &outcome, &stored::outputs(&reader, &id).events),
         ))
     }
 
-    /// Builds the history receipt for the outcome of the operation `id`, from the archive or the
-    /// store.
     async fn prove_operation(&self, id: Digest) -> Result<HistoryReceipt, RpcError> {
         if let Some(archived) =
             self.node.archived_receipt(id, |record| matches!(record, Record::Operation(_))).await?
@@ -164,8 +151,6 @@ impl Records {
         self.prove(epoch, |_| Some(record)).await
     }
 
-    /// Builds the history receipt for the credit `id` in the cut of `epoch`, from the archive or
-    /// the store.
     async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {
         if let Some(archived) =
             self.node.archived_receipt(id.0, |record| matches!(record, Record::Credit(_))).await?
@@ -197,21 +182,18 @@ impl Records {
         receipt.check_path().is_ok().then_some(receipt)
     }
 
-    /// Returns the hand-overs that lead from genesis to the committee of `header`.
     fn hand_overs_before(&self, header: &SnapshotHeader) -> Bounded<HandOver, MAX_HAND_OVERS> {
         let succession = self.node.view.roster.of(header.shard);
         let all = succession.iter().flat_map(|all| all.hand_overs());
         Bounded::truncated(all.filter(|one| one.header.epoch < header.epoch).cloned().collect())
     }
 
-    /// Proves a record of `epoch` against the newest certified header. `find` selects the record
-    /// from the epoch's `Body`, which lists the contents of its cut.
+    /// Proves the record of `epoch` that `find` selects against the newest certified header.
     async fn prove(
         &self,
         epoch: Epoch,
         find: impl FnOnce(&Body) -> Option<Record> + Send + 'static,
     ) -> Result<HistoryReceipt, RpcError> {
-        // `parts` are the components of the header's state root, among them the history's root.
         let (certified, parts) =
             self.node.at_certified(|replica| Some(replica.ledger().parts())).await?;
         let (header, signatures) = (certified.header, certified.signatures);

@@ -59,8 +59,6 @@ pub(crate) async fn get_requests(
     Ok(Requests { next_seq, balance, requests })
 }
 
-/// Returns the status of a request id that payment `id` has used. If its `receipt` is pruned, or
-/// the payment is from before a restart of the network, this looks in the archive.
 async fn status_of(
     node: &Node,
     receipts: &Receipts,
@@ -105,7 +103,6 @@ pub(crate) async fn ask_others(
     let others = node.view.network.seats(home).filter(|seat| *seat != node.id());
     let replies = join_all(others.map(|seat| forwarder.ask_replica(seat, &request))).await;
     let replies: Vec<Requests> = replies.into_iter().flatten().collect();
-    // `reading` keeps the verification of many receipts from blocking other tasks.
     reading(statuses.len(), || {
         for (at, (status, id)) in statuses.into_iter().zip(&query.ids).enumerate() {
             let said = || replies.iter().filter_map(|reply| reply.requests.get(at));
@@ -124,7 +121,6 @@ pub(crate) async fn ask_others(
     Ok(())
 }
 
-/// Returns the status that a receipt from another replica proves for a payer's request id, if any.
 fn verified(
     receipt: &HexBytes,
     genesis: &Genesis,

@@ -19,7 +19,6 @@ const STRETCH_READS_MIN: usize = 256;
 /// The number of stretches at which all are forgotten. They take about 1.5 MiB.
 const STRETCHES_MAX: usize = 16_384;
 
-/// Searches the histories of this shard's accounts.
 #[derive(Default)]
 pub(crate) struct SeqSearch {
     /// Maps an account and the first epoch of a stretch to the epoch after it. A stretch stays

@@ -1,6 +1,5 @@
 //! Submits payments to the local replica, which acts as their gateway, and waits until they reach
-//! the *stage* that the client has requested. The stages are `received`, `certified`, `final` and
-//! `snapshotted` (included in a cut), in this order.
+//! the [`Stage`] that the client has requested.
 //!
 //! All payments of one RPC call are handled together: they share one submission to the core, one
 //! subscription to their progress, and one read of their receipts.
@@ -24,12 +23,10 @@ use smt_types::{Canonical, PaymentId, Slot};
 use std::cell::LazyCell;
 use std::sync::Arc;
 
-/// The service that submits payments whose payers live in this shard.
 pub(crate) struct Gateway {
     node: Node,
     accounts: Arc<Accounts>,
     receipts: Arc<Receipts>,
-    /// Counts the received and the refused payments.
     pub(crate) tally: Tally,
 }
 
@@ -38,9 +35,9 @@ impl Gateway {
         Gateway { node, accounts, receipts, tally: Tally::default() }
     }
 
-    /// Refuses a whole RPC call early if this replica has no room for any payment. `payments` is
-    /// the number of payments in the call. Refusing must be cheaper than processing, or an
-    /// overloaded replica would spend all its time refusing.
+    /// Refuses a whole RPC call of this many `payments` early if this replica has no room for any.
+    /// Refusing must be cheaper than processing, or an overloaded replica would spend all its time
+    /// refusing.
     ///
     /// # Errors
     /// [`ErrorKind::Overloaded`], or [`ErrorKind::ShardUnavailable`] if the disk is full.
@@ -122,7 +119,6 @@ impl Gateway {
         outcomes
     }
 
-    /// Turns the progress of payments that have not reached `wanted` into errors.
     fn require_stage(
         &self,
         progress: Vec<Progress>,
@@ -139,8 +135,6 @@ impl Gateway {
         each.collect()
     }
 
-    /// Returns the error for a payment that the core had accepted, but has stopped retrying. If the
-    /// payment timed out and too few replicas are connected, the error names that cause.
     fn gave_up(&self, refused: &Reject) -> RpcError {
         if matches!(refused, Reject::Expired { .. }) && !self.has_quorum() {
             return self.no_quorum();
@@ -148,12 +142,10 @@ impl Gateway {
         reject(refused)
     }
 
-    /// Returns whether the connected replicas of the shard, including this replica, form a quorum.
     fn has_quorum(&self) -> bool {
         self.node.connected_replicas().len() >= self.node.quorum()
     }
 
-    /// Returns the error that tells the client that too few replicas are reachable.
     fn no_quorum(&self) -> RpcError {
         let (have, want) = (self.node.connected_replicas().len(), self.node.quorum());
         let shard = self.node.id().shard;
@@ -185,15 +177,15 @@ impl Gateway {
             return;
         }
         let slots: Vec<Slot> = open.iter().map(|(_, slot, _)| *slot).collect();
-        // A slot's *holder* is the payment that occupies it in the core's memory. For other slots,
-        // `paid_at` searches the payer's history, within a shared limit on store `reads`.
+        // The core knows which payment occupies a slot that is still in its memory. For other
+        // slots, `paid_at` searches the payer's history, within a shared limit on store `reads`.
         let asked = self
             .node
-            .ask(move |replica, _| slots.iter().map(|slot| replica.holder(slot)).collect());
-        let holders: Vec<Option<PaymentId>> = asked.await.unwrap_or_default();
-        let (mut holders, mut reads) = (holders.into_iter(), 0..HISTORY_READS_MAX);
+            .ask(move |replica, _| slots.iter().map(|slot| replica.occupant(slot)).collect());
+        let occupants: Vec<Option<PaymentId>> = asked.await.unwrap_or_default();
+        let (mut occupants, mut reads) = (occupants.into_iter(), 0..HISTORY_READS_MAX);
         for (id, slot, reached) in open {
-            let used = holders.next().flatten();
+            let used = occupants.next().flatten();
             let used = used.or_else(|| {
                 tokio::task::block_in_place(|| self.accounts.paid_at(&slot, &mut reads))
             });
@@ -221,8 +213,6 @@ impl Gateway {
         }
     }
 
-    /// Builds the reply for each payment. If `with_receipts` is set, final payments get their
-    /// receipts.
     async fn build_replies(
         &self,
         ids_and_slots: &[(PaymentId, Slot)],
@@ -234,7 +224,6 @@ impl Gateway {
                 && rank(reached.stage) >= rank(Stage::Final)
                 && reached.stage != Stage::Void
         };
-        // `final_at` is the payment's batch and its index there, if they are known.
         let finals = ids_and_slots.iter().zip(&reached).filter_map(|(&(id, slot), reached)| {
             Some((
                 Wanted { id, slot: Some(slot) },
@@ -277,11 +266,7 @@ impl Gateway {
         each.collect()
     }
 
-    /// Serves `smt_getCounters`: the totals of payments and commits, and the current sizes of the
-    /// queues.
     pub(crate) async fn get_counters(&self, _: schema::Empty) -> Result<Counters, RpcError> {
-        // Count the payments in the mempool, the batches that cuts have not fully decided with
-        // their payments, and the contested slots.
         let asked =
             self.node.ask(|replica, _| (replica.queued(), replica.live(), replica.contested()));
         let (pool, (live_batches, live_payments), contested) = asked.await?;
@@ -306,13 +291,11 @@ impl Gateway {
                 })
                 .collect(),
             waiting: gauge(payments.waiting()),
-            // These are the waiting payments whose signatures are not verified yet.
             unchecked: gauge(payments.unchecked()),
         })
     }
 }
 
-/// Returns the error for a payment that is still in progress at the deadline.
 pub(super) fn too_late() -> RpcError {
     RpcError::new(ErrorKind::Timeout, "the time is over, but the payment continues")
 }

@@ -1,15 +1,14 @@
 //! Runs the calls that other nodes have forwarded, and keeps the answers until those nodes collect
 //! them.
 //!
-//! A network request brings any number of new calls. This node keeps the newest request open, and
-//! responds to it with whichever answers are ready. [`forwarded`] describes the protocol.
+//! [`forwarded`] describes the protocol.
 //!
 //! Each calling node has a *mailbox*, which is served by a single task. So a node with many calls
 //! is scheduled no more often than a node with few.
 //!
-//! A *guest* here is a calling node that is not a replica, such as a follower. Each replica, and
-//! each guest's IP address, has a memory limit (a `Share`) for its calls and answers. A `Charge`
-//! reserves part of that memory. The calling node divides its limit among its own clients.
+//! A guest here is a calling node that is not a replica, such as a follower. Each replica, and each
+//! guest's IP address, has a memory [`Share`] for its calls and answers. The calling node divides
+//! its limit among its own clients.
 
 use crate::clients::{Party, Payer, Remote, Stopwatch, party};
 use crate::context::{Context, after};
@@ -23,7 +22,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{CALL_BYTES, Charge, Memory, Share};
 use smt_api::schema::TIMEOUT_MS_MAX;
 use smt_base::host::client_networks;
-use smt_gossip::{PeerId, RESPONSE_BYTES_MAX, ReplySlot};
+use smt_gossip::{PeerId, RESPONSE_BYTES_MAX, Responder};
 use smt_replica::ingress::Forwarded;
 #[cfg(doc)]
 use smt_replica::peers::forwarded;
@@ -49,7 +48,6 @@ const ANSWERS_BYTES: usize = 128 << 20;
 /// two in flight.
 const REQUESTS_MAX: usize = 4;
 
-/// The length in bytes at which no further answer is added to a response.
 const RESPONSE_BYTES: usize = 1 << 20;
 
 /// The length of the longest answer that fits into a response, in bytes. An oversized response
@@ -63,16 +61,13 @@ const IDLE: Duration = Duration::from_secs(10);
 /// progressed.
 const GRACE: Duration = Duration::from_secs(1);
 
-/// The maximum number of answers that a task collects before it yields to other tasks.
 const ANSWERS_PER_YIELD: usize = 64;
 
 /// A node, and whether it calls as a guest.
 type Caller = (PeerId, bool);
 
-/// A network request: its new calls, and the handle through which to respond.
-type Request = (Vec<Call>, ReplySlot);
+type Request = (Vec<Call>, Responder);
 
-/// The mailboxes of all nodes.
 pub(super) struct Mailboxes {
     router: Arc<Router>,
     open: Mutex<HashMap<Caller, mpsc::Sender<Request>>>,
@@ -80,7 +75,6 @@ pub(super) struct Mailboxes {
     for_guests: Accounts,
 }
 
-/// The memory accounts that all replicas, or all guests, share.
 struct Accounts {
     calls: Arc<Memory>,
     answers: Arc<Memory>,
@@ -107,13 +101,10 @@ impl Mailboxes {
         }
     }
 
-    /// Returns the bytes of memory that are reserved for all nodes' calls and answers.
     pub(super) fn held_bytes(&self) -> usize {
         self.for_replicas.used().saturating_add(self.for_guests.used())
     }
 
-    /// Passes the calls of a request to the task of the sending node, and spawns that task if it is
-    /// not running.
     pub(super) fn deliver(self: &Arc<Self>, request: Forwarded, calls: Vec<Call>) {
         let (caller, mut open) = ((request.from, request.is_guest), lock(&self.open));
         let mailbox = open.entry(caller).or_insert_with(|| {
@@ -121,9 +112,9 @@ impl Mailboxes {
             let memory = if request.is_guest { &self.for_guests } else { &self.for_replicas };
             // A node can create any number of peer ids, so identify a guest by its IP address, and
             // a replica by its seat.
-            let network = request.origin.and_then(|address| client_networks(address).next_back());
+            let network = request.subnet.and_then(|address| client_networks(address).next_back());
             let node = network.map_or_else(|| party(request.seat), |(widest, _)| party(widest));
-            let share = |memory| match request.origin {
+            let share = |memory| match request.subnet {
                 Some(address) => Share::of(memory).for_address(address),
                 None => Share::of_known(memory, node),
             };
@@ -137,14 +128,11 @@ impl Mailboxes {
             self.router.node.handle.spawn(Box::pin(task));
             mailbox
         });
-        // If the mailbox is full, the request is dropped without a response.
         drop(mailbox.try_send((calls, request.reply)));
     }
 
-    /// Runs the task of one node's mailbox. The task runs that node's calls, and keeps the newest
-    /// request open until there are answers to return or `HOLD` has passed. It exits once the node
-    /// has sent no request for `IDLE`. `node` is the id under which limits apply to the calling
-    /// node.
+    /// Runs one node's calls, and keeps its newest request open until there are answers to return
+    /// or `HOLD` has passed. `node` is the id under which limits apply to the calling node.
     async fn serve(
         self: Arc<Self>,
         caller: Caller,
@@ -207,13 +195,9 @@ impl Mailboxes {
         }
     }
 
-    /// Runs one forwarded call. Any failure, even a panic or a timeout, becomes its answer. The
-    /// answer also reports the CPU time used, which the calling node counts against its client's
-    /// rate limit.
+    /// Any failure of a forwarded call, even a panic or a timeout, becomes its answer.
     async fn run(&self, call: Call, node: Party, is_guest: bool) -> Answer {
         let timeout = Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into());
-        // The work is charged to the calling node's client. `payer.meter` below adds its CPU time
-        // to `spent`, and `context.scope` gives the services the client's login and the deadline.
         let remote = Arc::new(Remote {
             node,
             client: call.client,
@@ -258,11 +242,9 @@ impl Mailboxes {
 /// itself, and then by age.
 type Rank = (usize, Reverse<u64>);
 
-/// The memory of a node's running calls.
 struct Admitted {
     calls: BTreeMap<Rank, (Charge, AbortHandle)>,
     memory: Share,
-    /// The number of calls that have arrived.
     count: u64,
 }
 
@@ -305,14 +287,13 @@ fn displaced() -> RpcError {
     )
 }
 
-/// The answers that a node has not collected yet.
 struct Outbox {
     answers: Queue<(Answer, Option<Charge>)>,
     memory: Share,
 }
 
 impl Outbox {
-    /// Queues an answer. A short answer is covered by `charge`, the memory of its call.
+    /// A short answer is covered by `charge`, the memory of its call.
     ///
     /// A long answer needs its own memory. It gets a weight, which is its length times `load`, the
     /// amount of work that its client has in progress here. If memory runs out, the heaviest
@@ -348,8 +329,7 @@ impl Outbox {
         self.answers.push(answer.outcome.len(), (answer, None));
     }
 
-    /// Responds to a request with as many queued answers as fit into one response, possibly none.
-    fn send(&mut self, reply: ReplySlot) {
+    fn send(&mut self, reply: Responder) {
         let answers: Vec<Answer> = self
             .answers
             .take(RESPONSE_BYTES, usize::MAX)

@@ -1,8 +1,7 @@
 //! Serves other nodes' requests for the shard's state, its cuts and its archive.
 //!
-//! The state is sent in *chunks*, and the archive in *segments*. A *guest* here is a peer that is
-//! not a replica, such as a follower. Anybody can connect as a guest, so guests have tighter
-//! limits.
+//! A guest here is a peer that is not a replica, such as a follower. Anybody can connect as a
+//! guest, so guests have tighter limits.
 
 use crate::lock;
 use smt_base::clock::Clock;
@@ -23,7 +22,7 @@ use tokio::task::block_in_place;
 use tracing::debug;
 
 /// The maximum number of requests of replicas that are served at once. It is small because answers
-/// are large. Further requests wait for their turn.
+/// are large.
 const FOR_REPLICAS_MAX: usize = 16;
 
 /// The maximum number of one replica's requests that are waiting or being served. Each replica has
@@ -46,17 +45,11 @@ const GUEST_CHUNK_REST: Duration = Duration::from_millis(8);
 /// Serves the requests, with semaphores that limit how many run at once. Requests are queued
 /// instead of refused, so that an attacker can slow another node down but not lock it out.
 pub(crate) struct StateServer {
-    /// Enforces `FOR_REPLICAS_MAX`.
     replicas: Arc<Semaphore>,
-    /// Enforces `REPLICA_WAITING_MAX` for each replica that has open requests.
     seats: Mutex<HashMap<NodeId, Arc<Semaphore>>>,
-    /// Enforces `GUESTS_WAITING_MAX`.
     waiting: Arc<Semaphore>,
-    /// Enforces `FOR_GUESTS_MAX`.
     guests: Arc<Semaphore>,
-    /// Allows one chunk at a time to be served to guests.
     guest_chunks: Arc<Semaphore>,
-    /// Allows one segment at a time to be served to replicas.
     segments: Arc<Semaphore>,
     /// Allows one segment at a time to be served to guests. They have a separate queue, so that
     /// they cannot keep a replica from filling its archive.
@@ -86,8 +79,8 @@ impl StateServer {
         Arc::clone(permits).try_acquire_owned().ok()
     }
 
-    /// Answers another node's request once the limits allow it. If too many requests are open, the
-    /// request is dropped, which tells the sender that there will be no answer.
+    /// If too many requests are open, the request is dropped, which tells the sender that there
+    /// will be no answer.
     pub(crate) fn answer(
         &self,
         handle: Arc<ReplicaHandle>,
@@ -127,7 +120,6 @@ impl StateServer {
     }
 }
 
-/// Waits until the header of `epoch` is certified, or a later cut is decided.
 async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
     let mut headers = handle.events.headers();
     let is_certified =
@@ -138,8 +130,8 @@ async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
     }
 }
 
-/// Builds the answer to `ask`. Only requests for the state need the core thread, and the result is
-/// `None` if that thread does not answer.
+/// Only requests for the state need the core thread, and the result is `None` if that thread does
+/// not answer.
 async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
     let (reader, here) = (Committed(handle.store()), handle.node().shard);
     match ask {
@@ -148,17 +140,13 @@ async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer
         Ask::Follow(ask) => Some(Answer::Messages(block_in_place(|| {
             follow::answer(&reader, here, clock.now(), &ask)
         }))),
-        // The peer wants the decided cuts from this position on.
         Ask::Cuts(from) => Some(block_in_place(|| {
             stream::answer(&reader, here, Epoch(handle.status().epoch), from)
         })),
-        // The peer wants an archive file with epochs of `span`, or its rest from `offset` on.
-        // `Gone` tells it that this node has no such file.
         Ask::Segment(span, offset) => Some(
             block_in_place(|| handle.lineage.serve(span, offset))
                 .map_or(Answer::Gone, |(bytes, rest)| Answer::Segment(bytes, rest)),
         ),
-        // All other requests belong to state sync.
         ask => {
             let (sender, answered) = oneshot::channel();
             handle.push(Job::Sync(ask, sender)).await.ok()?;

@@ -1,9 +1,7 @@
 //! Moves recursive proofs between the prover processes that make them and the nodes that serve
 //! them.
 //!
-//! Proofs follow the hierarchy of triangles. A `Step` proves the headers of a small triangle in one
-//! round of the global cut. A `Join` combines the proofs of a larger triangle's three *parts*. A
-//! proof is identified by its *root*, the Merkle root over the headers that it proves. If a
+//! A [`TriangleProof`] is identified by the Merkle root over the headers that it proves. If a
 //! triangle has not changed, the same proof serves for several rounds.
 //!
 //! A prover may use any endpoint, which forwards its requests to a node inside the triangle. From
@@ -36,12 +34,10 @@ use std::time::Duration;
 use tokio::task::block_in_place;
 use tracing::debug;
 
-/// The interval at which a node polls other replicas for new proofs.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The time limit for a prover's request. The request may have to skip unreachable shards, each of
 /// which takes seconds to dial.
 const PROVER_TIMEOUT: Duration = Duration::from_secs(12);
-/// Time limit for fetching all that one replica offers.
 const PULL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of a triangle's shards that a node contacts. If none of them answers, the
 /// triangle counts as unreachable.
@@ -52,7 +48,6 @@ const CONFIRMING_SHARDS: usize = 2;
 /// The roots of a triangle's proofs, each with its rounds, oldest first.
 type Listing = Vec<(Hex32, Vec<u64>)>;
 
-/// Serves provers, and keeps this node's proofs up to date.
 pub(crate) struct ProofExchange {
     node: Node,
     forwarder: Arc<Forwarder>,
@@ -71,13 +66,10 @@ impl ProofExchange {
         ProofExchange { node, forwarder, store, verify_lock: tokio::sync::Mutex::default() }
     }
 
-    /// Serves a prover's `smt_getTriangleProof`: from this node's proofs if the node is inside the
-    /// triangle, and otherwise from a replica that is.
     pub(crate) async fn serve_prover(
         &self,
         params: TriangleProofQuery,
     ) -> Result<schema::TriangleProof, RpcError> {
-        // `provable` parses the triangle, and fails if it is too small to have a proof of its own.
         let triangle = self.store.provable(&params.triangle)?;
         if is_in(&self.node.id().shard, &triangle) {
             return self.get_triangle_proof(params).await;
@@ -100,10 +92,9 @@ impl ProofExchange {
         .await
     }
 
-    /// Serves a prover's `smt_submitTriangleProof`, and counts the accepted proofs. A replica
-    /// inside the proof's triangle handles the proof itself, and any other node forwards it. Even a
-    /// follower inside the triangle forwards it, because other nodes never fetch proofs from
-    /// followers.
+    /// A replica inside the proof's triangle handles a prover's proof itself, and any other node
+    /// forwards it. Even a follower inside the triangle forwards it, because other nodes never
+    /// fetch proofs from followers.
     pub(crate) async fn take_from_prover(
         &self,
         wire: schema::TriangleProof,
@@ -124,8 +115,8 @@ impl ProofExchange {
         Ok(reply)
     }
 
-    /// Returns this node's newest proof of a triangle. If the request names a round, returns the
-    /// newest proof up to that round or, failing that, the earliest later proof.
+    /// Returns this node's newest proof of a triangle up to the requested round or, failing that,
+    /// the earliest later proof.
     pub(crate) async fn get_triangle_proof(
         &self,
         params: TriangleProofQuery,
@@ -145,8 +136,6 @@ impl ProofExchange {
         Ok(found.ok_or_else(none)?.to_wire())
     }
 
-    /// Verifies a proof from a prover or another node, and stores it here. The reply has
-    /// `accepted: false` if this node does not need the proof.
     pub(crate) async fn submit_triangle_proof(
         &self,
         wire: schema::TriangleProof,
@@ -158,7 +147,6 @@ impl ProofExchange {
         Ok(SubmittedProof { accepted })
     }
 
-    /// Lists this node's proofs of `triangle`, in answer to another node's [`PROVEN`] request.
     pub(crate) fn list_proofs(&self, triangle: &ShardWord) -> Result<Listing, RpcError> {
         let (triangle, mut listing) = (self.store.provable(triangle)?, Listing::new());
         for held in self.store.held()?.all(triangle) {
@@ -172,7 +160,6 @@ impl ProofExchange {
         Ok(listing)
     }
 
-    /// Runs the blocking `work` under the lock for verifying and storing proofs.
     async fn one_at_a_time<T>(&self, work: impl FnOnce() -> T) -> T {
         let _guard = self.verify_lock.lock().await;
         block_in_place(work)
@@ -211,10 +198,8 @@ impl ProofExchange {
         join: &RoundProof,
         part: &TriangleProof,
     ) -> Result<bool, RpcError> {
-        // `round_of` is the round under which this node would store `join`.
         let (round, triangle_text) =
             (self.store.held()?.round_of(join), ShardWord::from(part.triangle));
-        // A replica answers `PROVEN` with the list of its proofs (see `list_proofs`).
         let request = || Request::query(PROVEN, &triangle_text);
         let lists_part = |listing: Listing| {
             listing.iter().any(|(root, rounds)| {
@@ -225,8 +210,8 @@ impl ProofExchange {
             (self.contacts(part.triangle), Vec::new(), false);
         for shard in self.connected_first(contacts.clone()) {
             let Ok(listing) = self.forwarder.ask_shard::<Listing>(shard, &request()).await else {
-                // This shard is unreachable. Dial all contacts at once, so that further unreachable
-                // shards do not each add a delay.
+                // Dial all contacts at once, so that further unreachable shards do not each add a
+                // delay.
                 self.forwarder.reach_all(&contacts).await;
                 continue;
             };
@@ -282,7 +267,6 @@ impl ProofExchange {
         shards
     }
 
-    /// Forwards a call to shards inside `triangle`, one after another until one is reachable.
     async fn forward_into<M: MethodDef>(
         &self,
         triangle: ShardAddress,
@@ -291,7 +275,6 @@ impl ProofExchange {
     ) -> Result<M::Reply, RpcError> {
         let contacts = self.contacts(triangle);
         for shard in self.connected_first(shuffled(contacts.clone()).collect()) {
-            // A reply counts only if `check` returns it.
             match self.forwarder.forward_checked::<M, _>(shard, params, &check).await {
                 Err(error) if error.kind == ErrorKind::ShardUnavailable => {
                     // Dial all contacts at once, so that unreachable shards do not each add a
@@ -321,7 +304,6 @@ impl ProofExchange {
         shuffled(shuffled(by_step.into_values().collect()).next()?).next()
     }
 
-    /// Fetches the proofs of a triangle that `other` has and this node lacks.
     async fn pull(&self, other: NodeId, triangle: ShardAddress) -> Result<(), RpcError> {
         let listing: Listing = self
             .forwarder
@@ -343,8 +325,8 @@ impl ProofExchange {
         Ok(())
     }
 
-    /// Obtains the proof with `root` for `round`, if this node lacks it. The proof is fetched from
-    /// `other`, unless this node already holds it for another round.
+    /// Fetches the proof with `root` from `other`, unless this node already holds it for some
+    /// round.
     async fn pull_one(
         &self,
         other: NodeId,
@@ -370,7 +352,6 @@ impl ProofExchange {
         self.submit_triangle_proof(wire).await.map(drop)
     }
 
-    /// Polls other replicas for newer proofs until the task is aborted.
     pub(crate) async fn keep_up(self: Arc<Self>) {
         tokio::time::sleep(POLL_INTERVAL).await;
         let Ok(triangles) = block_in_place(|| self.store.held().map(|held| held.triangles()))

@@ -1,13 +1,13 @@
 //! Builds the Merkle proofs with which clients verify an account, a value in an object's state, or
-//! a payment of this shard. The RPC methods that return such proofs use it.
+//! a payment of this shard.
 //!
 //! A reply can carry two proofs. The ordinary proof is a Merkle path from the shard's newest
 //! certified header to the item.
 //!
-//! The *light proof* is for light clients. It starts with the newest *global proof*, which is the
-//! recursive proof of the whole network, and continues with a Merkle path from that proof's root to
-//! the item. Proving takes time, so the global proof covers an earlier cut of this shard, called
-//! the *proven cut*.
+//! The *light proof* is for light clients. It starts with the newest global proof, the recursive
+//! proof of the whole network, and continues with a Merkle path from that proof's root to the item.
+//! Proving takes time, so the global proof covers an earlier cut of this shard, called the *proven
+//! cut*.
 
 use super::store::ProofStore;
 use crate::node::{self, Node};
@@ -23,8 +23,6 @@ use smt_types::header::CertifiedHeader;
 use smt_types::{Address, Canonical as _, Epoch, PaymentId};
 use std::sync::{Arc, Mutex};
 
-/// Builds the RPC reply from a certified header, the encoded Merkle path under that header, and the
-/// light proof if there is one.
 fn proof_reply(
     address: AddressText,
     certified: &CertifiedHeader,
@@ -42,18 +40,14 @@ fn proof_reply(
     }
 }
 
-/// Returns this shard's header in the global proof `top`, with its Merkle path to the global root.
 fn proven_header_path(top: &Top) -> light::Place {
     light::Place { header: top.header.clone(), siblings: top.siblings.clone() }
 }
 
-/// Builds proofs, and caches the tries from which the most recent ones were built.
 pub(crate) struct Paths {
     node: Node,
     store: Arc<ProofStore>,
-    /// The shard's accounts in the proven cut, with its epoch.
     accounts: Mutex<Option<(Epoch, Arc<CutTrie>)>>,
-    /// The last result of `transactions_of`.
     transactions: Mutex<Option<Arc<(Body, Transactions)>>>,
 }
 
@@ -62,7 +56,6 @@ impl Paths {
         Paths { node, store, accounts: Mutex::default(), transactions: Mutex::default() }
     }
 
-    /// Serves `smt_getProof`: proves an account in the newest cut that has a certified header.
     pub(crate) async fn get_proof(
         &self,
         params: schema::ByAddress,
@@ -78,7 +71,6 @@ impl Paths {
         ))
     }
 
-    /// Proves a value of an object's state in the newest cut that has a certified header.
     pub(crate) async fn object_proof(
         &self,
         params: schema::ObjectProofQuery,
@@ -96,8 +88,6 @@ impl Paths {
         ))
     }
 
-    /// Serves `smt_getStateParts`: returns the values whose hash is the shard's state root in an
-    /// epoch, such as the roots of its tries. The reply is empty if that cut is not in memory.
     pub(crate) async fn get_state_parts(
         &self,
         params: schema::StatePartsQuery,
@@ -107,10 +97,8 @@ impl Paths {
         Ok(schema::StatePartsReply { parts: parts.map(|parts| HexBytes(parts.to_bytes())) })
     }
 
-    /// Builds the light proof of an account. Returns `None` if nothing is proven yet, or the proven
-    /// cut is no longer in memory.
+    /// Returns `None` if nothing is proven yet, or the proven cut is no longer in memory.
     async fn light_account(&self, address: Address) -> Option<Vec<u8>> {
-        // `top` is the newest global proof, and `file` is its encoding for light clients.
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
             (self.store.proof_file(&top).ok()?, proven_header_path(&top), top.header.epoch);
@@ -121,8 +109,7 @@ impl Paths {
         Some([file, path].concat())
     }
 
-    /// Builds the light proof of a value in an object's state. Returns `None` if nothing is proven
-    /// yet, or the state of the proven cut is no longer known.
+    /// Returns `None` if nothing is proven yet, or the state of the proven cut is no longer known.
     async fn light_object(&self, object: Address, key: Vec<u8>) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
@@ -134,8 +121,7 @@ impl Paths {
         Some([file, path].concat())
     }
 
-    /// Builds the light proof of a payment of this shard: the newest global proof, and the path to
-    /// the payment.
+    /// Builds the light proof of a payment of this shard.
     ///
     /// # Errors
     /// [`ErrorKind::NotYet`] if no proof covers its epoch, or the proven cut is no longer in
@@ -150,8 +136,6 @@ impl Paths {
         let top = self.store.top()?;
         let (file, place, proven) =
             (self.store.proof_file(&top)?, proven_header_path(&top), top.header.epoch);
-        // Ask the core thread for the payment's batch, index and epoch if a cut includes it, and
-        // for the values that are hashed into the proven cut's state root.
         let asked = self.node.ask(move |replica, disk| {
             (replica.joined(disk, &id), replica.ledger().parts_at(proven))
         });
@@ -192,8 +176,8 @@ impl Paths {
         Ok(schema::PaymentProof { epoch: Decimal(epoch.0), light: HexBytes([file, path].concat()) })
     }
 
-    /// Reads what the cut of `epoch` has decided (its `Body`), and builds the Merkle trie over
-    /// those transactions. Returns `None` if the store lacks the data.
+    /// Reads what the cut of `epoch` has decided, and builds the Merkle trie over those
+    /// transactions. Returns `None` if the store lacks the data.
     ///
     /// The last result is cached, since a caller may ask for several payments of an epoch. Reading
     /// an epoch takes up to a tenth of a second, so the lock allows only one such read at a time.
@@ -208,8 +192,6 @@ impl Paths {
         Some(found)
     }
 
-    /// Returns the trie of the shard's accounts in the cut of `epoch`, or `None` if that cut is no
-    /// longer in memory. The last trie built is cached.
     async fn accounts_at(&self, epoch: Epoch) -> Option<Arc<CutTrie>> {
         if let Some((_, trie)) = lock(&self.accounts).as_ref().filter(|(kept, _)| *kept == epoch) {
             return Some(trie.clone());

@@ -1,14 +1,11 @@
-//! Serves the RPC methods for snapshot headers, global cuts, hand-overs and *links*. A link proves
-//! that one header of a shard descends from an earlier one. A `Succession` is a shard's known
-//! committees, with the hand-overs between them.
+//! Serves the RPC methods for snapshot headers, global cuts, hand-overs and
+//! [links](smt_ledger::light::link).
 //!
 //! Each method has two functions. The function whose name begins with `get_` answers from this
 //! node's own data. Its counterpart without that prefix serves clients, and asks other nodes if
 //! necessary.
 //!
-//! In each round, a replica computes only the summaries of the triangles that contain it. It does
-//! so by *folding* (combining) the summaries of a triangle's three parts. A `Fold` is a triangle's
-//! summary together with those of its parts.
+//! In each round, a replica computes the [`Fold`] only of the triangles that contain it.
 //!
 //! To serve any other triangle, the node walks down from a larger triangle that it knows. On each
 //! level it requests the three parts of the next triangle from replicas inside that triangle. It
@@ -30,7 +27,7 @@ use smt_hierarchy::{Summary, is_in};
 use smt_ledger::history::StoredHistory;
 use smt_ledger::light;
 use smt_replica::folded::Fold;
-use smt_types::header::{CertifiedHeader, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChanges};
 use smt_types::hierarchy::is_ahead;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::{
@@ -43,14 +40,12 @@ use std::time::Duration;
 /// The maximum length of an encoded summary, in bytes. It suffices for nine levels.
 const SUMMARY_BYTES_MAX: usize = 1024;
 
-/// A round counts as *old* this many microseconds after its end. A replica may lack the headers of
-/// an old round, because it may have skipped them by state sync.
+/// A round counts as old this many microseconds after its end. A replica may lack the headers of an
+/// old round, because it may have skipped them by state sync.
 const OLD_ROUND_US: u64 = 30_000_000;
 
-/// The number of a triangle's shards that are asked for its parts.
 const ASKED_MAX: usize = 3;
 
-/// Converts the summary of one of a triangle's parts to its RPC type.
 fn part(summary: &Summary) -> schema::Part {
     schema::Part {
         triangle: summary.triangle.into(),
@@ -66,8 +61,7 @@ fn part(summary: &Summary) -> schema::Part {
     }
 }
 
-/// Returns the triangle that a request names, by default the whole network. `level` is the number
-/// of trits in a shard's address. A single shard is refused, unless it is the whole network.
+/// A single shard is refused, unless it is the whole network.
 fn requested_triangle(
     params: &schema::GlobalCutQuery,
     level: u8,
@@ -92,8 +86,6 @@ fn requested_triangle(
     }
 }
 
-/// Decodes the three parts in a reply and folds them. Returns `None` if they do not form a
-/// triangle.
 fn fold_of(reply: &schema::GlobalCut) -> Option<Fold> {
     let parts =
         reply.parts.iter().map(|part| Summary::from_bytes(&part.record.0, SUMMARY_BYTES_MAX).ok());
@@ -112,18 +104,16 @@ fn certified_header(
     let signatures = header_signatures(&snapshot.signatures).ok()?;
     header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker).ok()?;
     let signatures = Bounded::truncated(signatures);
-    let certified = CertifiedHeader { header, changes: LinkChanges::default(), signatures };
+    let certified = CertifiedHeader { header, changes: ChannelChanges::default(), signatures };
     (convert::snapshot(&certified) == *snapshot).then_some(certified.header)
 }
 
-/// Answers questions about the headers of all shards.
 pub(crate) struct Snapshots {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
 }
 
 impl Snapshots {
-    /// Converts a triangle's summary and parts to the reply of `smt_getGlobalCut`.
     fn cut_reply(&self, (summary, parts): &Fold) -> schema::GlobalCut {
         schema::GlobalCut {
             round: Decimal(summary.round),
@@ -138,8 +128,6 @@ impl Snapshots {
         }
     }
 
-    /// Looks up a triangle's summary and parts in this replica's memory. The round is the requested
-    /// one, or by default that of the newest global cut.
     fn local_fold(
         &self,
         params: &schema::GlobalCutQuery,
@@ -153,7 +141,6 @@ impl Snapshots {
         })
     }
 
-    /// Returns a triangle's summary and parts in a round, if this replica has them in memory.
     pub(crate) async fn get_global_cut(
         &self,
         params: schema::GlobalCutQuery,
@@ -219,8 +206,6 @@ impl Snapshots {
         found.filter(|_| is_settled)
     }
 
-    /// Returns any triangle's summary and parts in a round, by walking down from a triangle that
-    /// this replica has folded.
     pub(crate) async fn global_cut(
         &self,
         params: schema::GlobalCutQuery,
@@ -308,12 +293,11 @@ impl Snapshots {
         if let Some(found) = self.snapshot_of_old_round(shard, &params).await {
             return Ok(found);
         }
-        // Answer locally if we can. A follower finds a round's header only by its stamp, because it
-        // computes no summaries. So it cannot answer for a round while its shard's time is ahead.
+        // A follower finds a round's header only by its stamp, because it computes no summaries. So
+        // it cannot answer for a round while its shard's time is ahead.
         if self.node.is_replica_of(shard)
             || (self.node.is_in(shard) && (params.round.is_none() || !self.node.is_time_ahead()))
         {
-            // `guard` reports `behind` if this node's state is too old to answer reliably.
             return self.node.guard::<GetSnapshot>(self.get_snapshot(params)).await;
         }
         // Check the local store first: every node knows the genesis headers, and this node may have
@@ -352,7 +336,6 @@ impl Snapshots {
         shard: ShardAddress,
         params: &schema::SnapshotQuery,
     ) -> Result<schema::Snapshot, RpcError> {
-        // `OneHonest` waits for so many valid answers that one is from an honest replica.
         let enough = if params.epoch.is_some() { Enough::Any } else { Enough::OneHonest };
         let mut succession = self.known_succession(shard)?;
         let served = loop {
@@ -424,7 +407,6 @@ impl Snapshots {
         if self.node.view.clock.now() < end_us.saturating_add(OLD_ROUND_US) {
             return None;
         }
-        // Connect to the shard if it is outside our district.
         self.node.handle.visits.reach(shard).await;
         let replicas = self.node.view.network.seats(shard);
         let request = Request::of::<GetSnapshot>(params);
@@ -441,8 +423,8 @@ impl Snapshots {
             .max_by_key(|snapshot| snapshot.epoch.0)
     }
 
-    /// Returns a shard's hand-overs. For another shard it asks that shard's replicas, because they
-    /// learn of a new hand-over first, and falls back to the ones known here.
+    /// For another shard, this asks that shard's replicas, because they learn of a new hand-over
+    /// first.
     pub(crate) async fn hand_overs(
         &self,
         params: schema::HandOversQuery,
@@ -458,7 +440,6 @@ impl Snapshots {
         self.get_hand_overs(params).await
     }
 
-    /// Returns the committees of `shard` that this node knows.
     fn known_succession(&self, shard: ShardAddress) -> Result<Arc<Succession>, RpcError> {
         let unknown =
             || RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"));
@@ -506,7 +487,6 @@ impl Snapshots {
         found.ok()
     }
 
-    /// Returns the hand-overs of a shard that this node knows.
     pub(crate) async fn get_hand_overs(
         &self,
         params: schema::HandOversQuery,
@@ -528,7 +508,7 @@ impl Snapshots {
         let shard = self.node.shard(&params.shard)?;
         let is_own = shard == self.node.id().shard;
         let newest = self.node.handle.status().epoch;
-        // This is the first epoch whose header is kept. Epochs before `thinned` have lost theirs.
+        // Epochs before `thinned` have lost their headers.
         let first = self.node.first_in_store().max(stored::thinned(&self.node.committed()));
         let certified = match (&params.epoch, &params.round) {
             (Some(epoch), _) => self.node.certified(shard, Epoch(epoch.0)),
@@ -580,7 +560,6 @@ impl Snapshots {
         answer
     }
 
-    /// Builds a link between two epochs of this node's shard from the stored history.
     pub(crate) async fn get_link(
         &self,
         params: schema::LinkQuery,

@@ -1,10 +1,9 @@
 //! Verifies and stores the recursive proofs that this node receives from provers and peers, so that
 //! it can serve them to clients and other provers.
 //!
-//! A node keeps proofs only of the triangles that contain its shard. The lowest proof, a `Step`,
-//! covers the headers of up to 27 shards. Each proof above it joins the proofs of a triangle's
-//! three parts, up to the *global proof* of the whole network. The newest global proof and the
-//! proofs below it are saved in a file, so that they survive a restart.
+//! A node keeps proofs only of the triangles that contain its shard, from a `Step` up to the global
+//! proof of the whole network. The newest global proof and the proofs below it are saved in a file,
+//! so that they survive a restart.
 //!
 //! [`Held`] keeps the proofs in memory, and decides which are worth keeping. This module adds the
 //! two checks that need verifying keys or the database: the proof must verify, and no header in it
@@ -31,26 +30,21 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-/// The name of the proofs' file in the state directory. It contains replies of
-/// `smt_getTriangleProof`, from the `Step` up to the root.
+/// This file contains replies of `smt_getTriangleProof`, from the `Step` up to the root.
 const FILE: &str = "proven.json";
 /// The maximum size of the proofs' file, in bytes. In a network with the most levels, the file has
 /// about 80 KB.
 const FILE_BYTES_MAX: usize = 1 << 20;
 
-/// Another shard in this node's smallest triangle counts as *silent* (no longer sending headers)
-/// once its newest header is this many epochs old, and at least [`SILENCE_US_MIN`] microseconds
-/// old.
+/// Another shard in this node's smallest triangle counts as silent once its newest header is this
+/// many epochs old, and at least [`SILENCE_US_MIN`] microseconds old.
 const SILENT_EPOCHS: u64 = 10;
 const SILENCE_US_MIN: u64 = 10_000_000;
 
-/// The proofs that this node holds.
 pub(crate) struct ProofStore {
     node: Node,
-    /// The proofs that are kept, or `None` on a network without proofs.
     held: OnceLock<Option<Mutex<Held>>>,
     light_key: OnceLock<Option<LightKey>>,
-    /// The facts about the genesis that `proof_file` needs, computed on first use.
     origin: OnceLock<Origin>,
     /// The number of proofs accepted from provers, and the time of the last one in microseconds.
     submitted: Mutex<(u64, Option<u64>)>,
@@ -60,8 +54,8 @@ fn without_proofs() -> RpcError {
     RpcError::new(ErrorKind::NotAvailable, "this network runs without proofs")
 }
 
-/// Converts the reason for refusing a proof into an RPC error. The error is `NotYet` if a retry can
-/// succeed: the proof's round has not ended yet, or a proof below it is still missing here.
+/// The error is `NotYet` if a retry can succeed: the proof's round has not ended yet, or a proof
+/// below it is still missing here.
 fn refused(refusal: Refusal) -> RpcError {
     let is_temporary = matches!(refusal, Refusal::Future(_) | Refusal::Path(_));
     RpcError::new(
@@ -76,7 +70,6 @@ impl ProofStore {
         ProofStore { node, held, light_key, origin, submitted }
     }
 
-    /// Counts a proof that was accepted from a prover.
     pub(super) fn count_submitted(&self) {
         let mut submitted = lock(&self.submitted);
         *submitted = (submitted.0.saturating_add(1), Some(self.node.view.clock.now()));
@@ -91,8 +84,6 @@ impl ProofStore {
         self.light_key.get_or_init(|| LightKey::of(&self.node.view.genesis).ok().flatten()).as_ref()
     }
 
-    /// Locks the collection of kept proofs, which is created empty on first use. Fails on a network
-    /// without proofs.
     pub(crate) fn held(&self) -> Result<MutexGuard<'_, Held>, RpcError> {
         let empty = || {
             let genesis = &self.node.view.genesis;
@@ -107,8 +98,6 @@ impl ProofStore {
         self.held.get_or_init(empty).as_ref().map(lock).ok_or_else(without_proofs)
     }
 
-    /// Returns the circuits' verifying keys, which are loaded from the genesis on first use. Fails
-    /// on a network without proofs.
     fn keys(&self) -> Result<&Keys, RpcError> {
         let key = self
             .node
@@ -133,12 +122,10 @@ impl ProofStore {
         (oldest_us > 0).then(|| self.node.view.clock.now().saturating_sub(oldest_us) as f64 / 1e6)
     }
 
-    /// Returns this shard's epoch in the newest global proof, or `None` if nothing is proven.
     pub(crate) fn proven_epoch(&self) -> Option<Epoch> {
         Some(lock(self.held.get()?.as_ref()?).top()?.header.epoch)
     }
 
-    /// Encodes a global proof in the format that light clients read.
     pub(crate) fn proof_file(&self, top: &Top) -> Result<Vec<u8>, RpcError> {
         let keys = self.keys()?;
         let origin = self.origin.get_or_init(|| Origin {
@@ -155,7 +142,6 @@ impl ProofStore {
         origin.proof_file(&top.global.proof).ok_or_else(unfit)
     }
 
-    /// Serves `smt_getGlobalProof`: returns the newest global proof, encoded for light clients.
     pub(crate) async fn get_global_proof(
         &self,
         _: schema::Empty,
@@ -167,8 +153,6 @@ impl ProofStore {
         })
     }
 
-    /// Serves `smt_getProofStatus`: reports how recent the global proof is, or why there is none,
-    /// and how many proofs this node has accepted from provers.
     pub(crate) async fn get_proof_status(
         &self,
         _: schema::Empty,
@@ -178,14 +162,13 @@ impl ProofStore {
         Ok(schema::ProofStatus {
             reason: top.is_none().then(|| self.why_no_proof()),
             epochs: claim.map(|claim| Decimal(claim.epochs)),
-            // This is the time of the oldest proven header. A genesis header has the time 0.
+            // A genesis header has the time 0.
             time_us: claim.map(|claim| claim.oldest_us).filter(|time| *time > 0).map(Decimal),
             submitted: Decimal(submitted),
             submitted_us: submitted_us.map(Decimal),
         })
     }
 
-    /// Explains to the user why this node has no global proof.
     fn why_no_proof(&self) -> String {
         // This is set if the process has started a prover (`Ok`), or knows why it has none (`Err`).
         match self.node.view.about.prover.get() {
@@ -202,8 +185,8 @@ impl ProofStore {
         }
     }
 
-    /// Parses `word`, the address of a triangle in a request. Fails if the triangle has no proof of
-    /// its own, because it is smaller than the triangles that a `Step` proves.
+    /// Fails if the triangle `word` has no proof of its own, because it is smaller than the
+    /// triangles that a `Step` proves.
     pub(crate) fn provable(&self, word: &ShardWord) -> Result<ShardAddress, RpcError> {
         let longest = self.held()?.tiling().step_level();
         let unknown = |text: String| RpcError::new(ErrorKind::UnknownShard, text);
@@ -253,8 +236,7 @@ impl ProofStore {
         Ok(Some(offered))
     }
 
-    /// Stores a verified proof, unless a newer one has arrived in the meantime. Returns whether it
-    /// was stored.
+    /// Stores a verified proof, unless a newer one has arrived in the meantime.
     pub(crate) fn keep_proof(&self, checked: &RoundProof) -> Result<bool, RpcError> {
         let is_taken = self.held()?.take(checked, self.node.view.clock.now()).map_err(refused)?;
         if is_taken && checked.triangle() == ShardAddress::ROOT {
@@ -318,9 +300,9 @@ impl ProofStore {
         let Some(succession) = self.node.view.roster.of(shard) else { return contradicts() };
         let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
         let names_known_committee = header.is_of(succession.at(epoch));
-        // A *closing* header is the last one of its committee. If we know a hand-over for this
-        // epoch, the header must equal the closing header in that hand-over. If we know none, it
-        // must not be a closing header, unless the shard has ended with it.
+        // If we know a hand-over for this epoch, the header must equal the closing header in that
+        // hand-over. If we know none, it must not be a closing header, unless the shard has ended
+        // with it.
         let hands_over = header.is_closing() && !header.is_end();
         let agrees_on_closing =
             last.filter(|last| last.epoch == epoch) == hands_over.then_some(header);
@@ -371,7 +353,6 @@ impl ProofStore {
         self.node.handle.store().dir().join(FILE)
     }
 
-    /// Loads and verifies the proofs that were stored before the last restart.
     pub(crate) fn restore_proof(&self) {
         let stored = match durable::read(&self.proven_file(), FILE_BYTES_MAX) {
             Ok(bytes) => serde_json::from_slice::<Vec<schema::TriangleProof>>(&bytes)

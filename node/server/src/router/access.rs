@@ -1,7 +1,5 @@
-//! Enforces who may see each RPC method's reply on a *closed* network, where only an object's owner
-//! may see its state and operations. Each method declares its
-//! [`Audience`](smt_api::access::Audience), and the router runs the matching checks from this file.
-//! The *viewer* is the key that the client has logged in with.
+//! Enforces each RPC method's [`Audience`](smt_api::access::Audience) on a
+//! [closed](smt_types::Access) network. The *viewer* is the key that the client has logged in with.
 //!
 //! The replica that has the data makes the decision, so a forwarded call passes the same checks as
 //! a direct one. `docs/concepts/privacy.md` states the rules for users.
@@ -19,22 +17,18 @@ use smt_api::schema::{self, OperationRecord};
 use smt_api::wire::AddressText;
 use smt_types::Address;
 
-/// The checks of a method on a closed network.
 pub(super) trait Access: MethodDef {
     /// Returns the object that the viewer must own to call this method, if there is one.
     fn restricted_object(_: &Self::Params) -> Option<&AddressText> {
         None
     }
 
-    /// Removes what the viewer may not see from a reply. Fails if nothing is left.
+    /// Removes what the viewer may not see from a reply, and fails if nothing is left.
     fn filter_reply(_: &Node, _: &mut Self::Reply) -> Result<(), RpcError> {
         Ok(())
     }
 }
 
-/// Generates the functions of `Access` for one audience. `Redacted` filters the reply. `Owner` also
-/// requires that the viewer owns the requested object. `SoleOwner` requires that the viewer owns
-/// that object and all others in the shard.
 macro_rules! checks {
     (Anyone) => {};
     (Redacted) => {
@@ -62,7 +56,6 @@ macro_rules! checks {
     };
 }
 
-/// Implements `Access` for every RPC method, according to its audience in `for_each_method!`.
 macro_rules! access {
     (
         backend {
@@ -78,14 +71,13 @@ macro_rules! access {
 }
 for_each_method!(access);
 
-/// Returns the viewer's address, or an error if the client has not logged in.
 pub(super) fn logged_in() -> Result<Address, RpcError> {
     let text = "this network is closed, so only an object's owner may see this: log in with the \
                 owner's key";
     context::viewer().ok_or_else(|| RpcError::new(ErrorKind::LoginRequired, text))
 }
 
-/// Refuses every viewer except `owner`. Built-in objects have no owner, so everybody is refused.
+/// Built-in objects have no owner, so everybody is refused.
 pub(crate) fn check_owner(owner: Option<Address>) -> Result<(), RpcError> {
     let text = match owner {
         None => {
@@ -97,7 +89,6 @@ pub(crate) fn check_owner(owner: Option<Address>) -> Result<(), RpcError> {
     Err(RpcError::new(ErrorKind::AccessDenied, text))
 }
 
-/// Refuses all viewers but the owner of an object of this shard.
 pub(super) async fn admit_owner(objects: &Objects, object: &Address) -> Result<(), RpcError> {
     check_owner(objects.objects_with(object).await?.instance(object).map(|instance| instance.owner))
 }
@@ -115,15 +106,12 @@ fn check_sole_owner(node: &Node) -> Result<(), RpcError> {
     Err(RpcError::new(ErrorKind::AccessDenied, text))
 }
 
-/// Whether the viewer owns an object of this shard.
 fn viewer_owns(node: &Node, object: &AddressText) -> bool {
     let instance = || node.handle.live_objects().ok()?.instance(&node.address(object).ok()?);
     instance().is_some_and(|instance| Some(instance.owner) == context::viewer())
 }
 
-/// A reply with parts that not everybody may see.
 trait Redact {
-    /// Removes what the viewer may not see. Fails if nothing is left.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError>;
 }
 
@@ -173,8 +161,8 @@ impl Redact for schema::Operations {
 }
 
 impl Redact for schema::Replayed {
-    /// Redacts the record of the replayed operation. The state entries that it has touched need no
-    /// redaction, because the ledger lists only those of the operation's own object.
+    /// The state entries that the operation has touched need no redaction, because the ledger lists
+    /// only those of its own object.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
         // Refuse to replay a nested call. Its fuel is that of the whole operation, which would
         // reveal what other owners' objects have done in it.

@@ -1,8 +1,6 @@
 //! Serves `smt_getActivity` and `smt_getTiming`, which report recent throughput and latency.
 //!
-//! An `Activity` has a time series in *steps* of five seconds, and lists of recent payments, recent
-//! operations and busy objects. It is collected on three levels, each of which caches its answer
-//! for half a second:
+//! An [`Activity`] is collected on three levels, each of which caches its answer for half a second:
 //!
 //! 1. The node that the client calls asks one replica of each shard in its district.
 //! 2. That replica knows its shard's rates, operations and objects. It asks the rest of its
@@ -39,14 +37,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
 
-/// The time limit for requesting the measured payments from another replica of the committee.
 pub(crate) const GATEWAY_TIMEOUT: Duration = Duration::from_millis(800);
 
 /// The time limit for a shard's answer. A shard that misses it is listed as `silent` in the reply.
 const SHARD_TIMEOUT: Duration = Duration::from_millis(2_500);
 
-/// Collects the activity of this replica, of its shard and of the network, and keeps the last
-/// result of each.
 pub(crate) struct Monitor {
     node: Node,
     forwarder: Arc<Forwarder>,
@@ -108,20 +103,16 @@ impl Monitor {
         self.network_activity.get(collect).await
     }
 
-    /// Returns the activity of this replica's shard, from the cache if that is recent.
     pub(crate) async fn get_activity(&self, _: ActivityQuery) -> Result<Activity, RpcError> {
         self.shard_activity.get(self.collect_activity()).await
     }
 
-    /// Builds the shard's activity from this replica's own figures and from the payments that the
-    /// other replicas have measured as gateways. Replicas that do not answer are left out.
     async fn collect_activity(&self) -> Result<Activity, RpcError> {
         let me = self.node.id();
         let asked =
             self.node.ask(|replica, _| (replica.committee().clone(), replica.misbehaviour()));
         let (committee, evidence) = asked.await?;
         let others = committee.indices().filter(|replica| *replica != me.replica);
-        // A replica answers `TIMED` with its `gateway_activity`.
         let request = Request::query(TIMED, &()).within(GATEWAY_TIMEOUT);
         let answers = join_all(
             others.map(|replica| self.forwarder.ask_replica(NodeId { replica, ..me }, &request)),
@@ -137,7 +128,6 @@ impl Monitor {
         let now_us = self.node.view.clock.now();
         let live = self.node.handle.live_objects()?;
         parts.extend([self.gateway_activity().await, self.rates(now_us)]);
-        // Add the newest operations and the busiest objects.
         parts.push(block_in_place(|| objects::list(&self.node, &live, now_us)));
         Ok(Activity {
             shards: vec![self.shard_status(&live, evidence, now_us)],
@@ -145,8 +135,7 @@ impl Monitor {
         })
     }
 
-    /// Summarises the shard's health, and its load in the last complete step. `evidence` is this
-    /// replica's count of proven misbehaviour in the committee.
+    /// `evidence` is this replica's count of proven misbehaviour in the committee.
     fn shard_status(&self, live: &LiveObjects, evidence: usize, now_us: u64) -> ShardStatus {
         let (recent, last_us) = (&self.node.handle.events.recent, now_us.saturating_sub(STEP_US));
         let operations = recent.operations().step(last_us);
@@ -170,8 +159,6 @@ impl Monitor {
         }
     }
 
-    /// Returns the shard's recent rates of payments and operations, leaving out the time before
-    /// this replica started.
     fn rates(&self, now_us: u64) -> Activity {
         let (recent, started_us) = (
             &self.node.handle.events.recent,
@@ -192,8 +179,6 @@ impl Monitor {
         Activity { series: series.collect(), ..Activity::default() }
     }
 
-    /// Returns the recent payments for which this replica was the gateway, and how long they took
-    /// to become final.
     pub(crate) async fn gateway_activity(&self) -> Activity {
         let read = async {
             Activity {
@@ -205,8 +190,6 @@ impl Monitor {
         self.gateway_activity.get(read).await
     }
 
-    /// Returns, for each recent step, the number of payments that this gateway has measured and
-    /// their mean and maximum time to finality. Steps without such payments are left out.
     fn timed_steps(&self) -> Vec<ActivityStep> {
         let steps = step_starts(self.node.view.clock.now()).filter_map(|start| {
             let step = self.node.handle.events.recent.payments().step(start);
@@ -221,8 +204,6 @@ impl Monitor {
         steps.collect()
     }
 
-    /// Lists the newest payments that this gateway has measured, with their details from the stored
-    /// batches.
     fn timed_payments(&self) -> Vec<RecentPayment> {
         let newest = self.node.handle.events.recent.payments().newest();
         let (mut batches, hrp) = (Batches::default(), self.node.view.hrp());
@@ -243,8 +224,8 @@ impl Monitor {
         payments.collect()
     }
 
-    /// Serves `smt_getTiming`: returns when a payment was put into a batch, and how long it took to
-    /// become final. Only the payment's gateway knows that duration, so it is requested from there.
+    /// Only a payment's gateway knows how long it took to become final, so that is requested from
+    /// there.
     pub(crate) async fn get_timing(&self, params: schema::ById) -> Result<Timing, RpcError> {
         let Some(position) = self.lookup.transaction(&params.id.into()).await?.batch else {
             return Ok(Timing::default());

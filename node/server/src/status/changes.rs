@@ -16,25 +16,19 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-/// The time between two comparisons.
 const INTERVAL: Duration = Duration::from_millis(500);
 
-/// The time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The state that was last logged, to which the current state is compared.
 struct Logged {
     readiness: Option<Readiness>,
     peers: BTreeSet<NodeId>,
     silent_seats: BTreeSet<NodeId>,
     sequencer: Option<u8>,
-    /// The time of the last line of progress.
     progress_at: Instant,
-    /// The total number of final payments at the last progress line.
     payments: u64,
 }
 
-/// Logs the changes of the node's state until the task is aborted.
 pub(crate) async fn log(status: Arc<Status>) {
     let (peers, silent_seats) = Default::default();
     let mut logged = Logged {
@@ -57,8 +51,7 @@ pub(crate) async fn log(status: Arc<Status>) {
 }
 
 impl Logged {
-    /// Logs new and lost connections to the replicas that this node stays connected to. Temporary
-    /// connections, which are made only for a query, are ignored.
+    /// Temporary connections, which are made only for a query, are ignored.
     fn log_peers(&mut self, status: &Status) {
         let (view, node) = (&status.node.view, status.node.id());
         let partners = view.network.partners(node);
@@ -80,7 +73,6 @@ impl Logged {
         self.peers = peers;
     }
 
-    /// Logs each seat that has stopped or resumed signing, and each change of sequencer.
     fn log_seats(&mut self, status: &Status) {
         let (node, inputs) = (status.node.id(), status.health_inputs());
         // Report no silent seats while this node or the committee is new, because the seats have
@@ -104,8 +96,6 @@ impl Logged {
         }
     }
 
-    /// Logs a change in whether the node is ready to serve clients, with the reasons if it is not.
-    /// Only the change from ready to not ready is a warning.
     fn log_readiness(&mut self, status: &Status) {
         let (node, health) = (status.node.id(), status.health_inputs().health());
         let (state, reasons) = (health.readiness.word(), health.reasons.join("; "));
@@ -117,8 +107,6 @@ impl Logged {
         }
     }
 
-    /// Logs the periodic progress line, with the number of payments that have become final since
-    /// the previous one.
     fn log_progress(&mut self, status: &Status) {
         let (node, inputs) = (status.node.id(), status.health_inputs());
         let total = inputs.pulse.reached(Stage::Final);

@@ -11,11 +11,9 @@ use smt_types::genesis::GENESIS_PART_BYTES;
 use smt_types::{Canonical as _, Committee, Digest, ShardAddress};
 use std::sync::{Arc, OnceLock};
 
-/// Serves the genesis.
 pub(crate) struct GenesisFile {
     node: Node,
     proofs: Arc<ProofStore>,
-    /// The encoded genesis file and its digest, computed on the first request.
     file: OnceLock<(Vec<u8>, Digest)>,
 }
 
@@ -24,9 +22,9 @@ impl GenesisFile {
         GenesisFile { node, proofs, file: OnceLock::new() }
     }
 
-    /// Describes the genesis. Without `offset`, the reply lists the committees of one triangle, and
-    /// includes the genesis file if it is short. With `offset`, the reply has the part of the file
-    /// that starts there instead.
+    /// Without `offset`, the reply lists the committees of one triangle, and includes the genesis
+    /// file if it is short. With `offset`, the reply has the part of the file that starts there
+    /// instead.
     pub(crate) async fn get_genesis(
         &self,
         params: schema::GenesisQuery,
@@ -39,7 +37,6 @@ impl GenesisFile {
             .shards(genesis.level)
             .filter(|_| params.offset.is_none());
         let is_short = file.len() <= GENESIS_PART_BYTES;
-        // This is the light client's verifying key, or `None` on a network without proofs.
         let key = self.proofs.light_key();
         Ok(schema::GenesisReply {
             hash: self.node.view.genesis_hash.into(),
@@ -62,8 +59,6 @@ impl GenesisFile {
         })
     }
 
-    /// Returns the triangle whose committees the reply lists: the requested one, or by default this
-    /// node's district. A triangle that is larger than a district is refused.
     fn listed_triangle(&self, params: &schema::GenesisQuery) -> Result<ShardAddress, RpcError> {
         let own = self.node.id().shard;
         let Some(word) = &params.triangle else { return Ok(district(own)) };
@@ -81,7 +76,6 @@ impl GenesisFile {
     }
 }
 
-/// Returns up to `GENESIS_PART_BYTES` of `file` from `offset` on. Fails if no bytes are left there.
 fn file_part(file: &[u8], offset: u32) -> Result<HexBytes, RpcError> {
     let part = usize::try_from(offset)
         .ok()
@@ -90,7 +84,6 @@ fn file_part(file: &[u8], offset: u32) -> Result<HexBytes, RpcError> {
     Ok(HexBytes(part.ok_or_else(|| RpcError::new(ErrorKind::InvalidParams, rule()))?.to_vec()))
 }
 
-/// Converts a genesis committee, with its replicas' public keys, to its RPC type.
 fn describe_committee(committee: &Committee) -> schema::GenesisShard {
     let replicas =
         committee.indices().zip(committee.members()).map(|(index, keys)| schema::GenesisReplica {

@@ -1,9 +1,8 @@
 //! Derives a node's health from its state, for the health endpoints, `smt_nodeInfo`, the metrics
 //! and the log.
 //!
-//! Health has three parts: the *readiness*, which tells whether the node can serve clients; a list
-//! of problems for the operator; and whether the node is *live*. A node that is not live has a hung
-//! core thread, and needs a restart.
+//! Health has three parts: the [`Readiness`], a list of problems for the operator, and whether the
+//! node is live. A node that is not live has a hung core thread, and needs a restart.
 
 use crate::freshness::Behind;
 use crate::signing::Signing;
@@ -30,33 +29,25 @@ const SILENCE_MAX_US: u64 = 30_000_000;
 /// The facts from which a node's health is derived. All times are in microseconds.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HealthInputs {
-    /// The replica's epoch, voting state and faults.
     pub(crate) status: Status,
-    /// The gauges that the core thread publishes periodically.
     pub(crate) pulse: Pulse,
     pub(crate) now_us: u64,
     /// How far the shard's time is ahead of the peers' clocks.
     pub(crate) time_ahead_us: u64,
-    /// Why the node refuses reads, or `None` if its state is recent.
     pub(crate) behind: Option<Behind>,
-    /// Number of connected replicas of the committee, including this one.
     pub(crate) reachable: usize,
-    /// When each seat of the committee has last signed.
     pub(crate) seats: Vec<Signing>,
     /// The number of replicas that must be reachable: a quorum, or 1 for a follower.
     pub(crate) quorum: usize,
-    /// Whether this node is a follower, which has no vote.
     pub(crate) follows: bool,
     pub(crate) disk_free_bytes: Option<u64>,
 }
 
 impl HealthInputs {
-    /// Returns the time since the core thread last updated its gauges.
     pub(crate) fn silence_us(&self) -> u64 {
         self.now_us.saturating_sub(self.pulse.beat_us)
     }
 
-    /// Returns the number of seats that have signed recently.
     pub(crate) fn signing(&self) -> usize {
         self.seats.iter().filter(|seat| seat.signs).count()
     }
@@ -65,11 +56,11 @@ impl HealthInputs {
     pub(crate) fn health(&self) -> Health {
         let status = &self.status;
         let mut found: Vec<(Readiness, String)> = Vec::new();
-        let mut note =
+        let mut report =
             |state, reason: Option<String>| found.extend(reason.map(|reason| (state, reason)));
-        note(Readiness::Stopped, status.stopped.clone());
-        note(Readiness::Forked, status.forked.clone());
-        note(
+        report(Readiness::Stopped, status.stopped.clone());
+        report(Readiness::Forked, status.forked.clone());
+        report(
             Readiness::Stopped,
             status
                 .not_voting
@@ -79,15 +70,14 @@ impl HealthInputs {
         );
         let (reachable, quorum) = (self.reachable, self.quorum);
         let too_few_reachable = reachable < quorum;
-        note(
+        report(
             Readiness::NoQuorum,
             too_few_reachable
                 .then(|| format!("{reachable} of the {quorum} needed replicas are reachable")),
         );
         let effect = if self.follows { "" } else { ", so the replica signs nothing" };
-        // `difference` describes how far this node's clock is from its peers' clocks.
         let wrong = status.clock.difference().filter(|_| status.clock.is_wrong());
-        note(
+        report(
             Readiness::Impaired,
             wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong")),
         );
@@ -95,19 +85,18 @@ impl HealthInputs {
             && !status.clock.is_confirmed
             && !status.clock.is_wrong()
             && !too_few_reachable;
-        note(
+        report(
             Readiness::CatchingUp,
             is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()),
         );
-        // `syncing` describes the progress of a state sync.
-        note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !too_few_reachable));
+        report(Readiness::CatchingUp, status.syncing.clone().filter(|_| !too_few_reachable));
         let starting =
             !self.follows && !status.voting && status.not_voting.is_none() && !too_few_reachable;
         let why = "waiting for peers to confirm which votes of this replica they know";
-        note(Readiness::CatchingUp, starting.then(|| why.to_owned()));
+        report(Readiness::CatchingUp, starting.then(|| why.to_owned()));
         let behind = self.pulse.behind;
         let is_behind = behind > BEHIND_MAX;
-        note(
+        report(
             Readiness::CatchingUp,
             is_behind.then(|| format!("at least {behind} epochs behind its peers")),
         );
@@ -116,37 +105,34 @@ impl HealthInputs {
         let silence = if status.stopped.is_none() { self.silence_us() } else { 0 };
         let live = silence <= SILENCE_MAX_US;
         let why = || format!("the core's thread has not answered for {} s", silence / 1_000_000);
-        note(Readiness::Impaired, (!live).then(why));
-        // A replica is paused while it lacks disk space.
-        note(Readiness::Impaired, status.paused.clone());
-        // `NoCuts` means that no cut was executed for too long. A node that is behind for any other
-        // reason is starting, or is still executing old cuts.
+        report(Readiness::Impaired, (!live).then(why));
+        report(Readiness::Impaired, status.paused.clone());
         let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
         let signing = self.signing();
         let lacks_signers = is_stuck && !self.follows && !too_few_reachable && signing < quorum;
-        note(
+        report(
             Readiness::NoQuorum,
             lacks_signers
                 .then(|| format!("only {signing} of the {quorum} needed seats still sign")),
         );
         let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
-        note(state, self.behind.map(|why| format!("reads are refused: {why}")));
+        report(state, self.behind.map(|why| format!("reads are refused: {why}")));
         // The remaining problems are reported without affecting readiness, because this node still
         // accepts payments. Some are faults of other shards, and a faulty shard must not be able to
         // take this shard's nodes out of service. The first problem, `broken`, is a fork of another
         // shard.
-        note(Readiness::Ready, status.broken.clone());
+        report(Readiness::Ready, status.broken.clone());
         let why = "the shard has ended for a restart, and serves only reads";
-        note(Readiness::Ready, self.pulse.has_ended.then(|| why.to_owned()));
+        report(Readiness::Ready, self.pulse.has_ended.then(|| why.to_owned()));
         for shard in &status.unmatched {
             let why = format!(
                 "the channel to shard {shard} is unmatched: this node's partner there has consumed \
                  credits that this node has not sent; unless one of the two is behind, they are \
                  forged"
             );
-            note(Readiness::Ready, Some(why));
+            report(Readiness::Ready, Some(why));
         }
-        note(Readiness::Ready, status.archive_error.clone());
+        report(Readiness::Ready, status.archive_error.clone());
         let cuts = Some(self.pulse.uncertified).filter(|cuts| *cuts > UNCERTIFIED_MAX);
         let why = |cuts: u64| {
             format!(
@@ -155,11 +141,11 @@ impl HealthInputs {
                  wait"
             )
         };
-        note(Readiness::Ready, cuts.map(why));
+        report(Readiness::Ready, cuts.map(why));
         // The money in the global cut does not add up to the genesis supply.
-        note(Readiness::Ready, status.false_sum.clone());
+        report(Readiness::Ready, status.false_sum.clone());
         // This node has keys that are waiting for a seat, or have lost it.
-        note(Readiness::Ready, status.seat.clone());
+        report(Readiness::Ready, status.seat.clone());
         let seconds = (self.time_ahead_us > MAX_DRIFT_US).then_some(self.time_ahead_us / 1_000_000);
         let why = |seconds: u64| {
             format!(
@@ -167,14 +153,14 @@ impl HealthInputs {
                  clocks catch up; payments and calls go on"
             )
         };
-        note(Readiness::Ready, seconds.map(why));
+        report(Readiness::Ready, seconds.map(why));
         let free = self
             .disk_free_bytes
             .filter(|free| *free < DISK_FREE_BYTES_MIN && status.paused.is_none());
         let why = |free: u64| {
             format!("only {} MiB of disk space left: soon the replica will pause", free >> 20)
         };
-        note(Readiness::Ready, free.map(why));
+        report(Readiness::Ready, free.map(why));
         let readiness = found.first().map_or(Readiness::Ready, |(state, _)| *state);
         Health { readiness, reasons: found.into_iter().map(|(_, reason)| reason).collect(), live }
     }

@@ -1,5 +1,4 @@
-//! Collects the current values of the metrics whenever Prometheus scrapes `/metrics`. The module
-//! `metrics` documents and formats them.
+//! Collects the current values of the metrics whenever Prometheus scrapes `/metrics`.
 
 use crate::freshness::has_current_cuts;
 use crate::metrics::{CoreSample, PeerSample, Sample};
@@ -11,15 +10,12 @@ use smt_consensus::budget::Cost;
 use smt_replica::archiver::overdue_epochs;
 use std::time::{Duration, Instant};
 
-/// The time limit for the core thread's answer.
 const CORE_TIMEOUT: Duration = Duration::from_secs(1);
 
 fn seconds(us: u64) -> f64 {
     us as f64 / 1e6
 }
 
-/// Collects the metrics of the replica and of the process. The caller adds the counters of the RPC
-/// services.
 pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
     let core = measure_core(node).await;
     let epoch_us = u64::from(node.view.genesis.epoch_ms).saturating_mul(1_000);
@@ -38,7 +34,6 @@ pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
         pulse: inputs.pulse,
         core,
         storage: priced.map(|live| (live.units_in_use(), live.unit_price().map(|price| price.0))),
-        // These are the unanswered payments, and those of them that are not verified yet.
         waiting: (payments.waiting(), payments.unchecked()),
         getters_waiting: crate::getters::waiting(),
         store: store.counters(),
@@ -52,7 +47,6 @@ pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
         swarm: node.handle.swarm().stats(),
         peers: measure_peers(node),
         cut: node.handle.folded().cut(),
-        // These count the headers and summaries received by gossip, by their triangle's level.
         snapshots: node
             .handle
             .folded()
@@ -67,17 +61,14 @@ pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
     }
 }
 
-/// Returns the seconds since the end of the newest global cut's round, or `None` if this node knows
-/// no global cut.
 fn hierarchy_age_s(node: &Node) -> Option<f64> {
     let folded = node.handle.folded();
     let end_us = folded.end_us(folded.cut()?.round);
     Some(seconds(node.view.clock.now().saturating_sub(end_us)))
 }
 
-/// Asks the core thread for the metrics that only it can read, and measures how long it takes to
-/// answer. Returns `None` if it does not answer in time, so that a hung core does not block the
-/// other metrics.
+/// Returns `None` if the core thread does not answer in time, so that a hung core does not block
+/// the other metrics.
 async fn measure_core(node: &Node) -> Option<CoreSample> {
     let asked = Instant::now();
     let now = node.view.clock.now();
@@ -92,16 +83,12 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
         let (log, shard) = (replica.log_head(), replica.me().shard);
         let reports = replica.reported().iter();
         CoreSample {
-            // `queued` counts the payments in the mempool, and `pooled` the operations.
             queued: replica.queued(),
-            // This counts the batches that cuts have not fully decided, and their payments.
             live: replica.live(),
             contested: replica.contested(),
             convictions: replica.misbehaviour(),
             log: (replica.ledger().ran(), log.sequencer.0, log.term.0),
-            // These are the final log entries that have not run yet.
             backlog: replica.backlog(),
-            // These are the payments and messages that wait to be delivered to objects.
             arrivals: replica.ledger().live_objects().arrivals() as u64,
             budget: [used, [fuel_max - fuel, bytes_max - bytes], rates],
             uncut_bytes: replica.ledger().uncut_bytes(),
@@ -109,7 +96,6 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
             past_bytes: replica.ledger().past_bytes(),
             past_epochs: replica.ledger().past_epochs(),
             committee_since: replica.committee().since().0,
-            // Count the changes of seats, rules or budgets that each seat's newest report approves.
             approvals: reports
                 .map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len()))
                 .collect(),
@@ -128,7 +114,6 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
     Some(CoreSample { answer_s: asked.elapsed().as_secs_f64(), ..answer })
 }
 
-/// Returns the connection metrics of each peer that is a known replica, sorted by seat.
 fn measure_peers(node: &Node) -> Vec<PeerSample> {
     let known = node
         .handle

@@ -1,10 +1,5 @@
 //! Serves `smt_getSeats` and `smt_getEvidence`, which show operators the seats of this node's
-//! shard, the pending changes, and any *evidence*: signed records that prove a replica's
-//! misbehaviour.
-//!
-//! A change of keys, rules or budgets needs the *approval* of a quorum of operators. Each replica
-//! includes its operator's approvals in its reports for cuts. A *candidate* is a node that runs
-//! with new keys and waits to take over a seat.
+//! shard, each pending [`Reconfiguration`], and any [evidence](smt_types::evidence).
 
 use crate::node::{Node, store_error};
 use crate::signing;
@@ -27,14 +22,12 @@ use std::sync::Arc;
 /// The cache with which a copy of the store is opened once, in bytes.
 const COPY_CACHE_BYTES: usize = 16 << 20;
 
-/// Reports on the committee of this node's shard.
 pub(crate) struct Committee {
     pub(crate) node: Node,
     pub(crate) service: Arc<SeatService>,
 }
 
 impl Committee {
-    /// Serves `admin_copyStore`.
     pub(crate) async fn copy_store(
         &self,
         _: schema::Empty,
@@ -48,16 +41,14 @@ impl Committee {
         Ok(schema::StoreCopied { archive: archive.map(|dir| dir.display().to_string()) })
     }
 
-    /// Lists the committee's seats and the pending changes. A seat's operator is named only while
-    /// the seat has its original keys, because the names date from genesis.
+    /// A seat's operator is named only while the seat has its original keys, because the names date
+    /// from genesis.
     pub(crate) async fn get_seats(&self, _: schema::Empty) -> Result<Seats, RpcError> {
         // Read this node's own approvals first and the replicas' reports second. The command that
         // withdraws an approval waits until it is gone from both. In the opposite order, the
         // command could miss a report with that approval that was made between the two reads.
         let approvals = self.service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
-            // The approval expires at the epoch `lapses`. `waits` says why it is held back, if it
-            // is.
             lapses: Decimal(approval.lapses.0),
             waits,
         });
@@ -114,7 +105,6 @@ impl Committee {
         Ok(seats)
     }
 
-    /// Lists up to 1,000 stored pieces of evidence against replicas of this shard.
     pub(crate) async fn get_evidence(
         &self,
         _: schema::Empty,
@@ -143,8 +133,7 @@ impl Committee {
     }
 }
 
-/// Describes the seat `index`, whose current keys are `keys`: since when it has them, its former
-/// keys, and the changes that its newest report approves. `get_seats` fills in the other fields.
+/// `get_seats` fills in the other fields.
 fn describe_seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys) -> Seat {
     let (mut former, mut since) = (Vec::new(), 0);
     for committee in replica.succession().committees() {
@@ -169,7 +158,6 @@ fn describe_seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &Rep
     }
 }
 
-/// Converts a change of keys, rules or budgets to its RPC type.
 fn change(change: &Reconfiguration) -> Change {
     let nothing = Change { replica: None, key: None, rules: None, budgets: None, end: None };
     match change {

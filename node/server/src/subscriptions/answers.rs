@@ -1,12 +1,9 @@
 //! Serves subscriptions to the topic `answer`, which sends a getter's answer whenever it changes.
 //!
-//! All subscribers of the same getter and arguments share a *watch*, and are its *watchers*. The
-//! watch's task runs the getter, and reruns it when a state key that the getter has read changes.
-//! The CPU time of each run is charged to one watcher, here called the *payer*.
+//! All subscribers of the same getter and arguments share a [`Watch`].
 //!
-//! A client that watches several getters of one object must get answers from the same state. So the
-//! subscriptions of one connection to one object are the *members* of a *group*, whose own task
-//! sends their answers [`together`].
+//! The subscriptions of one connection to one object form a group, whose own task sends their
+//! answers [`together`].
 
 mod together;
 
@@ -16,7 +13,7 @@ use crate::forwarder::{Forwarder, Request};
 use crate::getters::{self, LineId};
 use crate::live::Query;
 use crate::live::groups::Run;
-use crate::live::groups::{Groups, Member};
+use crate::live::groups::{Groups, Subscriber};
 use crate::live::watches::{Watch, Watcher, Watches};
 use crate::majority;
 use crate::node::Node;
@@ -54,9 +51,8 @@ const TICK: Duration = Duration::from_secs(1);
 /// The temporary errors after which a watch retries its getter instead of ending.
 const BUSY: [ErrorKind; 3] = [ErrorKind::Overloaded, ErrorKind::RateLimited, ErrorKind::Timeout];
 
-/// Each run of a watch is charged to one of its subscribers. If runs have been refused for this
-/// many subscribers, the node itself is probably too busy. The watch then tries only one more
-/// subscriber per `TICK`.
+/// If runs have been refused for this many subscribers, the node itself is probably too busy. The
+/// watch then tries only one more subscriber per `TICK`.
 const REFUSED_MAX: usize = 8;
 
 /// The length in bytes up to which two answers are diffed directly. Longer ones are diffed on a
@@ -67,24 +63,19 @@ const INLINE_DIFF_BYTES_MAX: usize = 16 << 10;
 const WATCH_BYTES: usize = 2 << 10;
 
 /// The approximate memory of one subscription in its group, in bytes.
-const MEMBER_BYTES: usize = 1 << 10;
+const SUBSCRIBER_BYTES: usize = 1 << 10;
 
-/// The result of one run of a getter, on this node or another.
 struct GetterResult {
     /// The ordinal of the last operation in the state that the getter has read.
     ordinal: u64,
     outcome: Result<Vec<u8>, RpcError>,
-    /// The state keys that the getter has read.
     reads: ReadSet,
-    /// Whether the getter has read its caller's address, so that its answer can differ by client.
     has_read_caller: bool,
     /// Whether the result is known to come from an honest replica.
     is_confirmed: bool,
-    /// The minimum time from the start of this run to the start of the next.
     pause: Duration,
 }
 
-/// Runs the getters that are watched here.
 pub(super) struct Answers {
     node: Node,
     forwarder: Arc<Forwarder>,
@@ -92,7 +83,6 @@ pub(super) struct Answers {
     feeds: Arc<Feeds>,
     watches: Watches,
     groups: Groups,
-    /// The number of times that watches have checked for a new answer.
     pub(super) runs: AtomicUsize,
 }
 
@@ -113,21 +103,19 @@ impl Answers {
 
     /// Runs one subscription: sends the getter's answer now, and again whenever it changes.
     ///
-    /// The subscription first joins the watch that runs the getter without a login, which all
-    /// clients can share. If the getter turns out to read its caller's address, that watch
-    /// *dismisses* its logged-in watchers. Each of them then joins a watch for its own address.
+    /// The subscription first joins the anonymous watch, as [`watches`](crate::live::watches)
+    /// explains.
     pub(super) async fn follow_answer(
         self: Arc<Self>,
         query: Query,
         sink: EventSink,
     ) -> Result<(), RpcError> {
-        // Charge the subscription's memory to its connection. If there is no room, `hold` ends the
-        // subscription.
-        let Some(_arguments) = sink.hold(query.arguments.len().saturating_add(MEMBER_BYTES)) else {
+        // If the connection has no room, `hold` ends the subscription.
+        let Some(_arguments) = sink.hold(query.arguments.len().saturating_add(SUBSCRIBER_BYTES))
+        else {
             return Ok(());
         };
-        // The closure starts the group's task if the group is new. `membership.1` is our member.
-        let membership =
+        let guard =
             self.groups.join(Query { caller: query.caller, ..query.anonymous() }, sink, |group| {
                 let (answers, context) =
                     (self.clone(), Context { payer: context::payer(), ..Context::default() });
@@ -137,11 +125,8 @@ impl Answers {
                 tokio::spawn(context.scope(serve));
             });
         let (dismissal, mut dismissed) = oneshot::channel();
-        let shared = self.join_watch(
-            query.anonymous(),
-            membership.1.clone(),
-            query.caller.map(|_| dismissal),
-        );
+        let shared =
+            self.join_watch(query.anonymous(), guard.1.clone(), query.caller.map(|_| dismissal));
         let is_dismissed = tokio::select! {
             Ok(()) = &mut dismissed => true,
             // The watch also ends when all its watchers have been dismissed, so check for our own
@@ -150,24 +135,21 @@ impl Answers {
         };
         drop(shared);
         if is_dismissed {
-            self.join_watch(query, membership.1.clone(), None).watch.ended.cancelled().await;
+            self.join_watch(query, guard.1.clone(), None).watch.ended.cancelled().await;
         }
         // The watch has failed. The client learns the real cause when it subscribes again.
         Err(RpcError::new(ErrorKind::Behind, "the getter can no longer be followed"))
     }
 
-    /// Adds `member` to the watch of `query`, and starts the watch's task if the watch is new.
-    /// `dismissal` is signalled if the member must move to a watch for its own address.
     fn join_watch(
         self: &Arc<Self>,
         query: Query,
-        member: Arc<Member>,
+        subscriber: Arc<Subscriber>,
         dismissal: Option<oneshot::Sender<()>>,
     ) -> Watcher<'_> {
-        let watcher = self.watches.join(query, member, dismissal);
+        let watcher = self.watches.join(query, subscriber, dismissal);
         if watcher.is_first() {
             let (answers, watch) = (self.clone(), watcher.watch.clone());
-            // The guard marks the watch as ended, however its task exits.
             let guard = watch.ended.clone().drop_guard();
             self.node.handle.spawn(Box::pin(async move {
                 if let Some(Err(error)) =
@@ -195,7 +177,6 @@ impl Answers {
             // Only watchers that have joined by now get this run. Later ones wait for the next,
             // because they may already have seen a newer state than this run reads.
             let (joined, began) = (watch.issued(), Instant::now());
-            // Pick the oldest watcher that is within its rate limit and has not been refused.
             let Some(payer) = watch.payer(&refused) else {
                 refused.clear();
                 sleep(TICK).await;
@@ -228,14 +209,12 @@ impl Answers {
                 }
                 last => Arc::new(context.scope(next_version(&watch.query, last, outcome)).await),
             };
-            // Charge the watch's memory to the oldest watcher that can afford it.
             watch.charge(version.bytes().saturating_add(reads.bytes()).saturating_add(WATCH_BYTES));
             let waiter = waiter.insert(self.feeds.await_change(
                 &watch.query.object,
                 position_of(ordinal).0,
                 &reads,
             ));
-            // Pass the run to the watchers. The probe tells their groups whether it is still valid.
             watch.offer(
                 joined,
                 &Arc::new(Run { ordinal, version: version.clone(), probe: waiter.probe() }),
@@ -280,7 +259,6 @@ impl Answers {
             read: None,
             after: Some(Decimal(after)),
         };
-        // `EVALUATE` runs the getter, and also returns the ranges of keys that it has read.
         let replies: Vec<Evaluation> =
             self.forwarder.ask_honest_majority(shard, &Request::query(EVALUATE, &read)).await?;
         let agree = |a: &Evaluation, b: &Evaluation| {
@@ -304,7 +282,7 @@ impl Answers {
     }
 }
 
-/// Whether two outcomes are equal. Errors are compared without the ordinal that they name.
+/// Errors are compared without the ordinal that they name.
 fn is_same<T: PartialEq>(old: &Result<T, RpcError>, new: &Result<T, RpcError>) -> bool {
     let [old, new] = [old, new].map(|outcome| {
         outcome.as_ref().map_err(|error| (error.kind, &error.message, error.details.get("refusal")))
@@ -312,8 +290,6 @@ fn is_same<T: PartialEq>(old: &Result<T, RpcError>, new: &Result<T, RpcError>) -
     old == new
 }
 
-/// Wraps `outcome` as a new version of a getter's answer, with a patch against `last` if both are
-/// successful answers.
 async fn next_version(
     query: &Query,
     last: Option<Arc<Version>>,

@@ -1,14 +1,12 @@
 //! Serves subscriptions to the topic `epochs`, which sends a client the certified headers of one
-//! shard in order. The client starts at the present or at an earlier epoch.
+//! shard in order.
 //!
 //! Headers of this node's shard are read from the store whenever the replica announces a new one.
 //! So a client can resume from any epoch, and a slow client loses nothing.
 //!
 //! Headers can be certified out of order. A header is therefore held back until its predecessor has
 //! been sent. If the predecessor is still missing when a header two epochs after it is known, the
-//! client gets a *gap* event that names the missing epochs.
-//!
-//! Headers of another shard are requested from its replicas one by one, and verified.
+//! client gets a gap event that names the missing epochs.
 
 use crate::node::Node;
 use crate::router::Router;
@@ -23,14 +21,12 @@ use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::timeout;
 
-/// Number of headers read at once.
 const PAGE: usize = 64;
 
 /// The time after which another shard is asked for a header although it has reported no new one.
 /// The reports come from a single replica, which may withhold them.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Converts a header to the event that subscribers receive.
 fn event_of(certified: &CertifiedHeader) -> EpochEvent {
     EpochEvent {
         shard: certified.header.shard.into(),
@@ -40,8 +36,6 @@ fn event_of(certified: &CertifiedHeader) -> EpochEvent {
     }
 }
 
-/// Sends the headers of this node's shard, starting at the epoch `from` if given, until the
-/// subscription ends or this node stops.
 pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     // Subscribe before reading the store, so that nothing is missed in between.
     let mut announced = node.handle.events.headers();
@@ -66,16 +60,14 @@ pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     }
 }
 
-/// Requests the headers of another shard one by one, and sends them until the subscription ends. If
-/// the next header does not exist yet, waits until that shard reports a new one. Fails if the
-/// shard's replicas are unreachable or behind.
+/// Requests and verifies the headers of another shard one by one, and sends them until the
+/// subscription ends. Fails if the shard's replicas are unreachable or behind.
 pub(super) async fn follow_elsewhere(
     router: &Router,
     shard: ShardAddress,
     from: Option<u64>,
     sink: EventSink,
 ) -> Result<(), RpcError> {
-    // The feed wakes us when a replica of the shard reports a new header.
     let mut feed = router.feeds.activity(shard);
     // Ask only the shard's own replicas, because other shards do not keep its past headers.
     let get = async |epoch: Option<u64>| {

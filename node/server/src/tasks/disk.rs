@@ -10,10 +10,8 @@ use std::time::Duration;
 /// The free disk space, in bytes, below which a node warns that its replica will soon pause.
 pub(crate) const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
 
-/// Interval between checks.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The result of the last check of the disk space.
 #[derive(Debug)]
 pub(crate) struct DiskWatch {
     /// The free disk space in bytes, or `u64::MAX` while it is unknown.
@@ -27,14 +25,12 @@ impl Default for DiskWatch {
 }
 
 impl DiskWatch {
-    /// Returns the bytes that were available to an unprivileged process at the last check, if
-    /// known.
     pub(crate) fn disk_free_bytes(&self) -> Option<u64> {
         Some(self.disk_free_bytes.load(Ordering::Relaxed)).filter(|free| *free != u64::MAX)
     }
 
-    /// Records the free space of the disk that contains `dir`. Logs an error only when the space
-    /// drops below `DISK_FREE_BYTES_MIN`, and not again while it stays there.
+    /// Logs an error only when the space drops below `DISK_FREE_BYTES_MIN`, and not again while it
+    /// stays there.
     fn check_free_space(&self, dir: &Path) {
         let free = free_bytes(dir);
         let before = self.disk_free_bytes.swap(free.unwrap_or(u64::MAX), Ordering::Relaxed);
@@ -51,7 +47,6 @@ impl DiskWatch {
     }
 }
 
-/// Checks the free space of the disk that contains `dir` periodically, until the task is aborted.
 pub(crate) async fn run(watch: Arc<DiskWatch>, dir: PathBuf) {
     loop {
         watch.check_free_space(&dir);

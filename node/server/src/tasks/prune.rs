@@ -1,12 +1,10 @@
 //! The background task that keeps a node's store from growing without bound. It deletes the epochs
 //! that are older than the configured [`Retention`], and data that no payment needs.
 //!
-//! The task runs outside the core thread, and makes one *pass* per second. A pass first computes
-//! the *horizon*, the boundary before which data is deleted. It then deletes the older database
-//! rows in small *slices* of one commit each.
+//! The task runs outside the core thread, and makes one pass per second. A pass deletes the rows
+//! before the [`Horizon`], in small slices of one commit each.
 //!
-//! [`smt_consensus::prune`] decides what to delete and in which order. That order ensures that
-//! after a crash at any point, the next pass finds the rows that are left to delete.
+//! [`smt_consensus::prune`] decides what to delete and in which order.
 
 use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
 use smt_consensus::stored;
@@ -19,7 +17,6 @@ use std::time::{Duration, Instant};
 use tokio::task::block_in_place;
 use tracing::{debug, warn};
 
-/// Interval between checks for old epochs.
 const PASS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The pause between two slices, during which the core can commit. So the core never waits for more
@@ -45,8 +42,6 @@ pub(crate) async fn run(handle: Arc<ReplicaHandle>, retention: Retention) {
     }
 }
 
-/// Makes one pass per second until the replica stops or the store fails. Each pass counts the newly
-/// written bytes, derives the horizon, deletes the rows before it, and frees their disk space.
 async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), StoreError> {
     let (node, store) = (handle.node(), handle.store().clone());
     let (mut disk, mut pruner) = (Disk::new(store.clone()), Pruner::new(node.shard));
@@ -58,14 +53,13 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
             break;
         }
         let (decided, began) = (Epoch(status.epoch), Instant::now());
-        // `Written` has the bytes written per epoch. The first pass loads it from the store.
         let restore = || {
             block_in_place(|| Written::restore(&disk, decided, store.table_bytes().unwrap_or(0)))
         };
         let written = written.get_or_insert_with(restore);
         let before = std::mem::replace(&mut counted, store.counters().bytes_written);
         written.add(decided, counted.saturating_sub(before));
-        // The number of epochs to keep. 0 means that all epochs are kept.
+        // With 0, all epochs are kept.
         let retained = retention.epochs(written, decided);
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
         // `horizon.whole` is the first epoch that is kept in full. The archive may still need
@@ -97,8 +91,6 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
             debug!(%node, first = horizon.epoch.0, rows, "deleted old epochs");
         }
         if retained > 0 {
-            // `forget` drops the counts of the deleted epochs and returns their bytes. The
-            // reclaimer compacts the store once enough has been deleted.
             block_in_place(|| reclaimer.reclaim(&store, written.forget(stored::pruned(&disk))))?;
         }
     }
@@ -114,8 +106,6 @@ fn spare_needed_epochs(
     needed_from: Option<Epoch>,
 ) -> Horizon {
     if let Some(needed_from) = needed_from {
-        // These are the first epoch whose payments are kept, the first that is kept in full, and
-        // the first whose header of this shard is kept.
         for first in [&mut horizon.epoch, &mut horizon.whole]
             .into_iter()
             .chain(horizon.headers.get_mut(&here))

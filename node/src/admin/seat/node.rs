@@ -1,5 +1,4 @@
-//! Adds and withdraws an operator's approval of new keys, rules or budgets, for the commands
-//! `seat`, `rules`, `budgets` and `restart`.
+//! Adds and withdraws an operator's approval of new keys, rules or budgets.
 //!
 //! An approval is a file in the state directory of the operator's own running replica. This module
 //! writes or deletes that file, and then polls the replica until it has noticed.
@@ -24,10 +23,8 @@ const APPROVAL_MS: u64 = 86_400_000;
 /// A wait for the node fails after this duration plus two epochs.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The interval at which the node is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// A running replica and its state directory.
 pub(crate) struct OwnNode {
     state: PathBuf,
     client: Client,
@@ -37,14 +34,13 @@ pub(crate) struct OwnNode {
 }
 
 impl OwnNode {
-    /// Connects to the node whose state directory is `state`. Fails if that node has no seat.
+    /// Connects like `connect`, but fails if the node has no seat.
     pub(super) fn find(state: &Path) -> anyhow::Result<OwnNode> {
         let node = OwnNode::connect(state)?;
         ensure!(node.has_seat(), "the node of {} has no seat, and so no say", state.display());
         Ok(node)
     }
 
-    /// Connects to the node whose state directory is `state`.
     pub(crate) fn connect(state: &Path) -> anyhow::Result<OwnNode> {
         let admin = Admin::read(state)?;
         let client = Client::new(admin.rpc.parse()?).with_token(&admin.token);
@@ -157,7 +153,6 @@ impl OwnNode {
     }
 
     /// Polls the node until its view of the shard satisfies `is_reached`, and returns that view.
-    /// Fails after `WAIT_TIMEOUT` plus two epochs.
     fn wait(&self, is_reached: impl Fn(&Shard) -> bool) -> anyhow::Result<Shard> {
         let timeout = WAIT_TIMEOUT.saturating_add(
             Duration::from_millis(self.shard.info.epoch_ms.into()).saturating_mul(2),

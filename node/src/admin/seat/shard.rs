@@ -1,11 +1,8 @@
 //! Checks whether a change of a shard's keys, rules or budgets is possible, and describes the shard
-//! to its operator. The commands `seat`, `rules` and `budgets` use it, with the data that one node
-//! has reported.
+//! to its operator.
 //!
-//! Operators *approve* a change. Once a quorum has approved, a cut *announces* the change, and it
-//! can no longer be withdrawn. A `Name` identifies a change: by the short *fingerprint* of the new
-//! key, or by the new rules or budgets. A *candidate* is a node that runs with new keys and waits
-//! to take over a seat.
+//! Once a quorum has approved a change, a cut announces it, and it can no longer be withdrawn. A
+//! candidate is a node that runs with new keys and waits to take over a seat.
 
 use crate::admin::table::columns;
 use anyhow::{Context as _, ensure};
@@ -20,7 +17,6 @@ use smt_types::address::Hrp;
 use smt_types::{Budgets, PublicKey, Reconfiguration, Rules, SeatChange};
 use std::time::Duration;
 
-/// The node's answers to `GetNodeInfo` and `GetSeats`.
 pub(super) struct Shard {
     pub(super) info: NodeInfo,
     pub(super) seats: Seats,
@@ -41,7 +37,6 @@ fn name_of(change: &Change) -> Option<Name> {
         .or(change.end.map(|plan| Name::End(fingerprint_of(plan))))
 }
 
-/// Describes in words whether a seat still signs.
 pub(in crate::admin) fn signing(seat: &Seat) -> String {
     match (seat.signs, seat.silent_ms) {
         (None, _) => "a follower does not see who signs".to_owned(),
@@ -58,7 +53,6 @@ pub(super) fn is_named(change: &Change, name: Name) -> bool {
 }
 
 impl Shard {
-    /// Fetches the shard's current seats and pending changes from a node.
     pub(super) fn ask(client: &Client) -> anyhow::Result<Shard> {
         Ok(Shard {
             info: client.call::<GetNodeInfo>(&Empty {})?,
@@ -79,12 +73,10 @@ impl Shard {
         self.seat(self.info.replica)
     }
 
-    /// Returns this operator's approval of the change `name`, if there is one.
     pub(super) fn approval(&self, name: Name) -> Option<&OwnApproval> {
         self.seats.approvals.iter().find(|approval| is_named(&approval.change, name))
     }
 
-    /// Returns whether a seat has signed within the duration of the last `epochs` epochs.
     pub(super) fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
         let silent_ms = self.seat(replica).and_then(|seat| seat.silent_ms);
         silent_ms.is_some_and(|silent_ms| {
@@ -147,7 +139,6 @@ impl Shard {
         Ok(SeatChange { seat: node.replica, old, new: request.keys.clone() })
     }
 
-    /// Refuses rules that the shard cannot change to.
     pub(super) fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
         let Seats { rules, rules_known, .. } = self.seats;
         ensure!(
@@ -179,7 +170,6 @@ impl Shard {
         if new == old {
             return Ok(None);
         }
-        // Refuse rates outside the range that the protocol allows.
         new.check()?;
         Ok(Some(Budgets { number: old.number.saturating_add(1), ..new }))
     }
@@ -224,8 +214,6 @@ impl Shard {
         )
     }
 
-    /// Describes the seats, the changes that are approved or requested, and the outcome of the last
-    /// change of a seat.
     pub(super) fn status(&self) -> String {
         let Seats { seats, approvals, candidates, announced, since, .. } = &self.seats;
         let approved = seats
@@ -269,7 +257,6 @@ impl Shard {
         format!("{}/{replica}", self.info.shard)
     }
 
-    /// Formats the shard's epoch, rules and budgets, with one line for each seat.
     fn table(&self) -> String {
         let Seats { shard, epoch, since, rules, budgets, seats, .. } = &self.seats;
         let row = |seat: &Seat| {

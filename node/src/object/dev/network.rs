@@ -12,7 +12,6 @@ use std::process::{Child, Command, Stdio};
 pub(super) struct Network(Child);
 
 impl Network {
-    /// Starts the network, and waits until it is ready for calls.
     pub(super) fn start(flags: &Dev) -> Result<Network, Failure> {
         let mut command = Command::new(installation::program().map_err(failed)?);
         command.args(["dev", "--shards", "1", "--prove=false", "--json", "--child"]);

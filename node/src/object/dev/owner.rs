@@ -1,4 +1,4 @@
-//! Signs as the object's owner on behalf of the workbench, the built-in web page of `object dev`.
+//! Signs as the object's owner on behalf of the [workbench](super).
 //!
 //! The page never gets the key, because the key may be used on other networks too. For the same
 //! reason, this module never signs a bare hash. The page must send the whole record to be signed.
@@ -51,7 +51,6 @@ impl Owner {
         self.key.public()
     }
 
-    /// Signs a record, or returns the reason for refusing it.
     pub(super) fn sign(&self, unsigned: &Unsigned) -> Result<Signature, &'static str> {
         match unsigned {
             Unsigned::Operation(bytes) => {

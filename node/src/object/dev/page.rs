@@ -1,6 +1,4 @@
-//! Keeps an application's generated clients and its web page up to date during `object dev`. It
-//! writes the clients that the application's `Cargo.toml` lists, and runs the script `watch` of its
-//! `package.json`, which rebuilds the page.
+//! Keeps an application's generated clients and its web page up to date during `object dev`.
 
 use crate::object::cli::Client;
 use crate::object::client::write_for_folder;
@@ -84,7 +82,6 @@ impl Drop for Bundler {
     }
 }
 
-/// Runs `npm install` in `folder`, with npm's output redirected to standard error.
 fn install(folder: &Path) -> Result<(), Failure> {
     say("Installing the page's packages with `npm install`.");
     let mut npm = Command::new("npm");

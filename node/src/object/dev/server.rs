@@ -1,5 +1,5 @@
 //! The web server of `object dev`. It serves the files in the program's folder `web`, and the
-//! *workbench*, a built-in page for inspecting and calling the object.
+//! [workbench](super).
 //!
 //! The server protects the developer's files and keys in three ways:
 //!
@@ -39,13 +39,10 @@ const WORKBENCH: &str = "object.html";
 /// anything.
 const OWN_POLICY: &str = "object-src 'none'; base-uri 'self'; frame-ancestors 'self'";
 
-/// The content that the server serves for one object.
 pub(super) struct Site {
-    /// The program's folder.
     folder: PathBuf,
     /// The object's own host name, or `None` if browsers are not redirected.
     host: Option<String>,
-    /// The HTML of the workbench.
     workbench: String,
     /// Signs for the workbench. It is `None` except on a development network.
     owner: Option<Owner>,
@@ -53,7 +50,6 @@ pub(super) struct Site {
     object: Mutex<Map<String, Value>>,
 }
 
-/// The state of the most recent build.
 #[derive(Serialize)]
 #[serde(tag = "state", content = "message", rename_all = "lowercase")]
 pub(super) enum Build {
@@ -89,12 +85,10 @@ impl Site {
         }
     }
 
-    /// Publishes the state of the latest build in `/object.json`, for pages to display.
     pub(super) fn show_build(&self, build: &Build) {
         self.show(json!({ "build": build }));
     }
 
-    /// Formats the URLs of the pages for the user.
     pub(super) fn urls(&self, port: u16) -> String {
         let url = format!("http://localhost:{port}");
         match self.find(Path::new("index.html")) {
@@ -162,8 +156,6 @@ pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
     Ok(port)
 }
 
-/// Runs as middleware for every request: redirects browsers to the object's host name, checks the
-/// origin, and adds security headers.
 async fn guard(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
     let config =
         RpcConfig { allowed_hosts: site.host.iter().cloned().collect(), ..RpcConfig::default() };
@@ -197,7 +189,6 @@ fn own_url(site: &Site, request: &Request) -> Option<String> {
     (is_opened && is_local && name != own).then(|| format!("http://{own}{port}{path}"))
 }
 
-/// Serves `/object.json`.
 async fn object(State(site): State<Arc<Site>>) -> Response {
     as_json(StatusCode::OK, &json!(*site.object.lock().unwrap_or_else(PoisonError::into_inner)))
 }
@@ -226,13 +217,11 @@ fn as_json(status: StatusCode, value: &Value) -> Response {
     (status, [(header::CONTENT_TYPE, "application/json")], value.to_string()).into_response()
 }
 
-/// Serves `/`: the program's own `index.html` if it has one, and otherwise the workbench.
 async fn index(State(site): State<Arc<Site>>, request: Request) -> Response {
     let name = if site.find("index.html".as_ref()).is_some() { "index.html" } else { WORKBENCH };
     file(State(site), UrlPath(name.to_owned()), request).await
 }
 
-/// Serves the built-in file `name`, or else the file of that name in `web`.
 async fn file(
     State(site): State<Arc<Site>>,
     UrlPath(name): UrlPath<String>,
@@ -267,7 +256,6 @@ fn as_utf8(mut response: Response) -> Response {
     response
 }
 
-/// Serves the workbench and the built-in files that it loads. Returns `None` for any other name.
 fn built_in(site: &Site, name: &str, request: &HeaderMap) -> Option<Response> {
     match name {
         // Reuse the response headers of the built-in start page, with this object's HTML as the

@@ -10,8 +10,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// The *stamp* of each file, by which changes are detected: its ctime, in seconds and nanoseconds,
-/// and its inode number.
+/// What reveals a change of each file: its ctime, in seconds and nanoseconds, and its inode number.
 type Stamps = BTreeMap<PathBuf, ((i64, i64), u64)>;
 
 /// The sources of a program: its own, those of its path dependencies, included files, manifests and
@@ -29,8 +28,7 @@ impl Sources {
         Sources { folder: folder.to_owned(), trace: Trace::default(), built: Stamps::new() }
     }
 
-    /// Compiles the sources, and returns the WebAssembly module and the description of its
-    /// interface. A file that is saved during the build counts as changed afterwards.
+    /// A file that is saved during the build counts as changed afterwards.
     pub(super) fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
         let (before, started) = (self.stamps(), SystemTime::now());
         let built = compile_with_trace(&self.folder, &mut self.trace);
@@ -49,7 +47,6 @@ impl Sources {
         built
     }
 
-    /// Returns the compiler's errors in the last build.
     pub(super) fn errors(&self) -> &str {
         &self.trace.errors
     }
@@ -59,7 +56,6 @@ impl Sources {
         self.stamps() != self.built
     }
 
-    /// Reads the current stamps of all input files, including the files in input folders.
     fn stamps(&self) -> Stamps {
         let stamp = |file: PathBuf| {
             file.metadata().ok().map(|data| (file, (changed_at(&data), data.ino())))

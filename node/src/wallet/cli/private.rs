@@ -1,8 +1,4 @@
 //! Declares the subcommands and flags of `smt-node wallet` for private payments.
-//! `commands/private.rs` implements them.
-//!
-//! A key's *private balance* is the sum of its unspent notes in the shielded pool. To *shield*
-//! money is to move it into the pool, and to *unshield* it is to pay it out to a public address.
 //!
 //! clap turns the doc comments of subcommands and flags into the help text, so those comments
 //! address the user.

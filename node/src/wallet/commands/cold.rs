@@ -1,5 +1,5 @@
-//! The commands for a *cold* key, which never is on a connected machine: `wallet sign` signs
-//! offline, and `wallet submit` sends the result from another machine.
+//! The commands for a key that never is on a connected machine: `wallet sign` signs offline, and
+//! `wallet submit` sends the result from another machine.
 //!
 //! Neither keeps a record of what was signed. Signing again with the same request id is harmless,
 //! whatever the seq, and signing the id's cancellation takes a mistake back.
@@ -34,10 +34,8 @@ const RESTARTED: &str = "restarted";
 const SEQ_SETTLED: [&str; 3] =
     [ErrorKind::SeqUsed.word(), ErrorKind::SlotVoid.word(), ErrorKind::Pruned.word()];
 
-/// The interval between requests for the proof of what has settled a seq.
 const POLL: Duration = Duration::from_millis(250);
 
-/// Runs `wallet sign`: signs at the given seq, and outputs the result in hex for `wallet submit`.
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     let request = match [&flags.id, &flags.cancel, &flags.revoke].into_iter().flatten().next() {
         Some(text) => ids::parse(text)?,
@@ -125,7 +123,6 @@ fn deliver(context: &Context, flags: &Submit, signed: &SignedPayment) -> Result<
     if payment.network != network.id() {
         return Err(NetworkError::Number { found: network.id(), wanted: payment.network }.into());
     }
-    // Warn if the payee is in another shard that has signed no header for a long time.
     silence::warn(&network, &context.remote, &payment.payer.address(), &payment.payee);
     let (wait, timeout) = patience(&flags.until, &payment.payee);
     let sender = Sender::new(&context.remote, &network, payment.payer.address(), timeout)?;

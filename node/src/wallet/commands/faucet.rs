@@ -1,6 +1,4 @@
 //! `smt-node wallet faucet`: requests money from a faucet, and waits until it arrives.
-//!
-//! A faucet is a service of a node that gives money away on a development or test network.
 
 use super::{Context, account_or_only_key, balance_of};
 use crate::wallet::cli::Faucet;
@@ -19,16 +17,14 @@ use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::time::{Duration, Instant};
 
-/// The interval at which the account is polled.
 const POLL: Duration = Duration::from_millis(200);
 
 /// The error kinds after which the faucet may still have paid.
 const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 
-/// Runs `wallet faucet`. Sends one request to the faucet, and then waits until the faucet's
-/// payment has arrived or, if the account is an object, until the object has replied.
+/// Sends one request to the faucet, and then waits until the faucet's payment has arrived or, if
+/// the account is an object, until the object has replied.
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
-    // `None` means that the user has given no genesis hash to check.
     let network = context.network(None)?;
     let payee = account_or_only_key(&context.keyring(&network), flags.account.as_deref())?;
     let address = network.show(&payee);
@@ -98,7 +94,6 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     Ok(Report::new(format!("received {amount}\n{address} has {balance}"), json))
 }
 
-/// Repeats `look` until it finds something. Fails once `timeout` has passed since `started`.
 fn poll<T>(
     started: Instant,
     timeout: Duration,

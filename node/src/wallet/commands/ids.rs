@@ -23,7 +23,6 @@ use std::time::Duration;
 const IS_CALL: &str = "this id is a call's, which cannot be cancelled. The call expires five \
                        minutes after its id was made. Repeat its command to learn whether it has run";
 
-/// Runs `wallet new-id`.
 pub(super) fn new_id() -> Report {
     let id = smt_client::new_id().to_string();
     Report::new(id.clone(), json!({ "request_id": id }))
@@ -32,7 +31,6 @@ pub(super) fn new_id() -> Report {
 /// Runs `wallet open`: lists an account's open ids and its open private payments. Asks for the
 /// passphrase only if there are private ones, because reading those needs the key's secrets.
 pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
-    // `None` means that the user has given no genesis hash to check.
     let network = context.network(None)?;
     let keyring = context.keyring(&network);
     let payer = account_or_only_key(&keyring, flags.account.as_deref())?;

@@ -1,9 +1,5 @@
 //! The subcommands of `smt-node wallet` that manage keys: `new`, `phrase`, `recover`, `import` and
-//! `list`. Each returns a `Report`, which is its output as text and as JSON.
-//!
-//! A key's *passphrase* encrypts its file in the wallet. Its *recovery phrase* is the list of
-//! BIP-39 words from which the key can be derived again. An `Hrp` is the prefix of addresses, which
-//! depends on the kind of network.
+//! `list`.
 
 use super::{Context, NO_KEYS, hrp, only_key};
 use crate::wallet::cli::{Import, List, New, Recover, ShowPhrase};
@@ -19,8 +15,6 @@ use smt_wallet::secret::{prompt_seed, read_seed, read_words};
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
-/// Runs `wallet new`: generates a recovery phrase, stores it encrypted together with its key, and
-/// gives the user the phrase to back up.
 pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
@@ -30,7 +24,6 @@ pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     // Write the phrase before storing the key, so that no key is left behind if the phrase's file
     // already exists.
     flags.phrase_out.as_deref().map(|path| write_phrase(&name, &phrase, path)).transpose()?;
-    // `Cost` sets how expensive Argon2id makes each guess at the passphrase.
     let entry = keystore.create_with_phrase(&name, &phrase, &passphrase, Cost::DEFAULT)?;
     if flags.phrase_out.is_none() && !show_phrase(&name, &phrase) {
         say(&format!("back the key up: `smt-node wallet phrase {name}` shows its recovery phrase"));
@@ -59,7 +52,6 @@ fn phrase_in(shard: ShardAddress) -> Result<Phrase, Failure> {
     }
 }
 
-/// Runs `wallet phrase`: decrypts a key's recovery phrase, and writes it to a file or the terminal.
 pub(super) fn phrase(context: &Context, flags: &ShowPhrase) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let name = flags
@@ -95,7 +87,6 @@ fn show_phrase(name: &KeyName, phrase: &Phrase) -> bool {
     is_terminal
 }
 
-/// Writes a recovery phrase to a new file, and warns the user that the file is unencrypted.
 fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Failure> {
     durable::create(path, phrase.words().as_bytes())
         .map_err(|error| Failure::file(path, &error))?;
@@ -111,7 +102,6 @@ fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Fail
 pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
-    // Derive both the signing key and the secret for its private payments.
     let seeds = Phrase::parse(&read_words(flags.phrase_file.as_deref())?)?.seeds(flags.account);
     let entry = keystore.create_recovered(
         &name,
@@ -144,8 +134,6 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
     ))
 }
 
-/// Runs `wallet import`: reads a secret key in hex from a file or the terminal, and stores it
-/// encrypted.
 pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
@@ -178,8 +166,6 @@ pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<
     }
 }
 
-/// Builds the output for a newly stored key: its name, address and file, followed by `advice` on
-/// backing it up.
 fn stored_report(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) -> Report {
     let address = entry.address.to_bech32(hrp);
     let file = keystore.path(&entry.name).display().to_string();
@@ -189,7 +175,6 @@ fn stored_report(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) 
     )
 }
 
-/// Runs `wallet list`: lists the name and address of each key in the wallet.
 pub(super) fn list(context: &Context, flags: &List) -> Result<Report, Failure> {
     let (entries, hrp) = (Keystore::open(&context.dir)?.list()?, hrp(context, &flags.prefix)?);
     let show = |entry: &KeyEntry| (entry.name.to_string(), entry.address.to_bech32(hrp));

@@ -1,5 +1,4 @@
-//! Waits for a public payment's stage, and builds the output about it. The commands that send,
-//! submit and cancel payments share this.
+//! Waits for a public payment's stage, and builds the output about it.
 //!
 //! A payment to an object can be final and still come back, because the object may refuse it. Until
 //! the object has replied, the field `paid` of the JSON output is therefore null.
@@ -19,7 +18,6 @@ use smt_wallet::remote::Remote;
 use smt_wallet::send::{SEARCH, Sender, resumed};
 use std::time::Duration;
 
-/// Interval between queries while waiting for a proof.
 const POLL: Duration = Duration::from_secs(1);
 
 /// Tells the user the fee, before anything is signed.
@@ -133,7 +131,6 @@ pub(super) fn ended(network: &Network, used: &Payment, wanted: Intent) -> Result
     Ok(Report::new(format!("{text}\nreceipt verified\npayment {}", used.id), json.into()))
 }
 
-/// Returns the JSON fields of a verified payment, cancellation or revocation.
 fn payment_json(network: &Network, payment: &Payment) -> Map<String, Value> {
     let json = json!({
         "id": payment.id,

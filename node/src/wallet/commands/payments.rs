@@ -35,8 +35,6 @@ pub(crate) fn signing_key(
         .map(|seed| SecretKey::from_seed(*seed.as_bytes()))
 }
 
-/// Runs `wallet send` for a public payee: makes a payment or continues an earlier one, and waits
-/// until the payment reaches the requested stage.
 pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Report, Failure> {
     let network = network_of(context, flags)?;
     let payee = payee_of(&context.keyring(&network), &what.to)?;
@@ -85,7 +83,6 @@ fn begin<'a>(
     if let Some(id) = once.named()? {
         smt_private::check_public(network, &Seed::new(*key.seed()), id)?;
     }
-    // Warn if the payee is in another shard that has signed no header for a long time.
     silence::warn(network, remote, &key.public().address(), &terms.payee);
     let sender = Sender::new(remote, network, key.public().address(), timeout)?;
     let request = sender.begin(terms.describe(network), once)?;

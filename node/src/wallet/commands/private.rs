@@ -1,10 +1,5 @@
 //! The subcommands of `smt-node wallet` for private payments. They unlock the user's key, connect
-//! to a node, and leave the rest to [`smt_private`]. Each returns a `Report`, which is its output
-//! as text and as JSON.
-//!
-//! A key's *private balance* is the sum of its unspent notes in the shielded pool. A key has two
-//! secrets, its `Seeds`: one signs public payments, and the other spends the notes. The *viewing
-//! key* is derived from the second secret. It can read the private payments, but cannot spend.
+//! to a node, and leave the rest to [`smt_private`].
 
 use super::{
     Context, bad_address, check_prefix, network_of, offline_keyring, only_key, payee_of, silence,
@@ -23,7 +18,6 @@ use smt_wallet::network::Network;
 use smt_wallet::secret::{Seeds, read_words};
 use std::time::Duration;
 
-/// Runs `wallet shield`: moves money from a key's public account into its private balance.
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
     let seeds = seeds(&context.keyring(node.network()), None, &flags.payer)?;
@@ -31,7 +25,6 @@ pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failur
     smt_private::shield(&node, &pool, &seeds, flags.amount.amount(), &flags.once)
 }
 
-/// Runs `wallet send` for a payee with a private address, and pays from the private balance.
 pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Report, Failure> {
     if flags.until.wait == Some(Wait::Proven) {
         return Err(Failure::text(
@@ -41,20 +34,16 @@ pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Repor
         ));
     }
     let timeout = flags.until.timeout.map_or(Timeout::USUAL, |seconds| Timeout { seconds });
-    // `network_of` checks the network against `--genesis-hash` and `--network-id`.
     let node = node_of(context, network_of(context, flags)?, timeout)?;
     let (found, payee) = PrivateAddress::parse(&what.to)
         .map_err(|error| bad_address(format!("not a private address: {error}")))?;
-    // The address's prefix, `found`, must be the network's prefix (its `hrp`).
     check_prefix(found, node.network().hrp(), "the private address")?;
     pay(context, &node, (&flags.payer, None), request(payee.to_bech32(found), what), &flags.once)
 }
 
-/// Runs `wallet unshield`: pays a public address from the private balance.
 pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
     let payee = payee_of(&context.keyring(node.network()), &flags.what.to)?;
-    // The pool makes the public payment, so the money leaves from the pool's shard.
     silence::warn(node.network(), &context.remote, &NetworkPool::of(&node)?.address, &payee);
     let payee = node.network().show(&payee);
     let buy_gas = || {
@@ -73,13 +62,10 @@ pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Fa
     pay(context, &node, (&flags.payer, buy_gas), request, &flags.once)
 }
 
-/// Builds the request for a payment from the private balance to `payee`, a public or private
-/// address.
 fn request(payee: String, what: &What) -> Request {
     Request { payee, amount: what.amount.amount(), memo: what.memo.clone() }
 }
 
-/// Unlocks the payer's key, and pays `request` from its private balance.
 fn pay(
     context: &Context,
     node: &Node,
@@ -92,8 +78,6 @@ fn pay(
     smt_private::Payer::new(node, &pool, &seeds)?.with_gas(buy_gas).pay(request, once)
 }
 
-/// Runs a subcommand of `wallet private`. These show a key's private address, balance or history,
-/// complete its interrupted payments, or export its viewing key.
 pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
     match action {
         Account::Address { owner, prefix } => {
@@ -140,13 +124,10 @@ fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<S
     };
     let bad =
         |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
-    // `read_words` reads a secret text from a file. `found` is the key's network prefix.
     let (found, key) = ViewingKey::parse(read_words(Some(path))?.trim()).map_err(bad)?;
     check_prefix(found, node.network().hrp(), "the viewing key").map(|()| (node, key, None))
 }
 
-/// Runs a subcommand of `wallet pool`. These show the shielded pool, create it, or generate the
-/// proving key for its transfers.
 pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> {
     match action {
         Pool::Show(timeout) => node(context, *timeout)
@@ -194,13 +175,10 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
     Ok(pool)
 }
 
-/// Contacts the chosen network, and returns the client through which `smt_private` calls a node.
 fn node(context: &Context, timeout: Timeout) -> Result<Node, Failure> {
-    // `None` means that the command has no genesis hash of its own to check the network against.
     node_of(context, context.network(None)?, timeout)
 }
 
-/// Returns the same client as `node`, for a network that has already been contacted.
 fn node_of(context: &Context, network: Network, timeout: Timeout) -> Result<Node, Failure> {
     Node::new(context.remote.clone(), network, Duration::from_secs(timeout.seconds.into()))
 }

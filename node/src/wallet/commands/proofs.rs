@@ -1,10 +1,8 @@
-//! The commands `wallet receipt` and `receipt verify`, which fetch and verify receipts, and
-//! `wallet genesis` and `wallet forget`, which fetch or set aside a network's genesis. Each returns
-//! a `Report`, which is its output as text and as JSON.
+//! The commands `wallet receipt` and `receipt verify`, which fetch and verify receipts, and `wallet
+//! genesis` and `wallet forget`, which fetch or set aside a network's genesis.
 //!
-//! There are two kinds of receipt. A payment's ordinary receipt proves that the payment is final. A
-//! *history receipt* proves that a *record* (a payment, a credit or an operation) is part of a
-//! shard's history.
+//! A payment's ordinary receipt proves that the payment is final. A [`HistoryReceipt`] proves that
+//! a payment, a credit or an operation is part of a shard's history.
 
 use super::restarted;
 use super::{Context, account_of, cbor_text, memo_text, read_input, write_out};
@@ -25,12 +23,10 @@ use smt_wallet::network::{self, Network};
 use smt_wallet::receipts;
 use std::time::{Duration, Instant};
 
-/// Longest wait for an object's reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The longest wait for a record to be included in a cut.
 const CUT_TIMEOUT: Duration = Duration::from_secs(10);
-/// The interval between requests while waiting for a record to be included in a cut.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Runs `wallet receipt`: fetches a receipt, verifies it, and checks that it is for the requested
@@ -40,7 +36,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// shard of the given account. With `--outcome`, it is the history receipt of the reply in which an
 /// object has accepted or refused the payment.
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
-    // Contact the chosen network. `None` means that this command has no flag for a genesis hash.
     // If no endpoint answers, a receipt that the wallet has kept is still good.
     let id = PaymentId(flags.id);
     let has_kept = |network: &Network| {
@@ -76,7 +71,6 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
         if found != flags.id || !shard.contains(&address) {
             return Err(wrong_receipt(format!("{found} in shard {shard}")));
         }
-        // `write_out` saves the receipt if `--out` is given, and returns the report.
         return write_out(flags.out.as_deref(), &bytes, report);
     }
     let reply =
@@ -151,7 +145,6 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
                 network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
             smt_client::Network::trusted(genesis, hash)
         }
-        // Load a genesis that the wallet has stored. The text is the advice if it has none.
         (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(
             hash,
             "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
@@ -169,7 +162,6 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     write_out(flags.out.as_deref(), &exchanged.unwrap_or(bytes), report)
 }
 
-/// Verifies a receipt of either kind against `network`, and describes what the receipt proves.
 fn verify_on(network: &smt_client::Network, bytes: &[u8]) -> Result<Report, Failure> {
     if HistoryReceipt::is_one(bytes) {
         let (receipt, _) = network.verify_record(bytes).map_err(IntoFailure::into_failure)?;
@@ -300,8 +292,6 @@ fn verified_record(
     Ok((Report::new(lines(text), json), (id, shard)))
 }
 
-/// Describes a verified credit from the history of `shard`, as lines of text and as JSON. `hrp` is
-/// the prefix of the network's addresses.
 fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>, Value) {
     let Credit { seq, amount, .. } = credit;
     let (payer, payee) = (credit.payer.to_bech32(hrp), credit.payee.to_bech32(hrp));
@@ -356,8 +346,6 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
     (vec![format!("verified: {payer} {what}"), place.to_owned()], json)
 }
 
-/// Describes the outcome and the events of a verified operation, as lines of text and as JSON.
-/// `hrp` is the prefix of the network's addresses.
 fn operation_report(hrp: Hrp, ran: &RanOperation) -> (Vec<String>, Value) {
     let what = match &ran.outcome {
         Ok(answer) => format!("answered {}", cbor_text(answer)),
@@ -380,9 +368,6 @@ fn operation_report(hrp: Hrp, ran: &RanOperation) -> (Vec<String>, Value) {
     (text, json)
 }
 
-/// Runs `wallet genesis`: shows the network's genesis hash, and writes the genesis file to `--out`.
-/// The output states whether the hash matches one that the user has supplied, or is only the
-/// endpoint's claim.
 pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report, Failure> {
     let network = context.network(flags.hash)?;
     let bytes = network.genesis().to_bytes();

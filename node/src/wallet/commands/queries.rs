@@ -1,8 +1,5 @@
 //! The commands `wallet balance` and `wallet history`, which show what a node reports about an
-//! account, without verifying it. Each returns a `Report`, which is its output as text and as JSON.
-//!
-//! *History* here means the list of one account's payments, which a node serves in pages, newest
-//! first.
+//! account, without verifying it.
 
 use super::{
     Context, NO_KEYS, account_of, account_or_only_key, call_text, memo_text, parse_address,
@@ -24,8 +21,6 @@ use smt_wallet::network::Network;
 use smt_wallet::{assets, receipts};
 use std::collections::BTreeMap;
 
-/// Runs `wallet balance`: shows the balance of each given account, or by default of every key in
-/// the wallet.
 pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let accounts: Vec<(String, Address)> = if flags.accounts.is_empty() {
@@ -84,8 +79,6 @@ fn holdings(
     })
 }
 
-/// Fetches an account's balance, its next seq, and the incoming payments that it cannot spend yet.
-/// Returns them as a line of text and as JSON. `label` is the name or address to display.
 pub(super) fn one_balance(
     context: &Context,
     network: &Network,

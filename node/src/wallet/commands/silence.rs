@@ -2,7 +2,7 @@
 //!
 //! The payer's shard alone makes a payment final, so the payment would succeed, but the payee would
 //! not receive the money while its shard is down. The wallet detects this from how long the payee's
-//! shard has been *silent*, meaning that it has signed no snapshot header.
+//! shard has signed no snapshot header.
 
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS, GetGlobalCut, MethodDef as _};
 use smt_api::schema::{GlobalCut, GlobalCutQuery};
@@ -43,9 +43,8 @@ pub(super) fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &
 
 /// Estimates how long `shard` has been silent, or returns `None` if the endpoint cannot tell.
 ///
-/// Queries the summary of each triangle that contains the shard, from the top triangle down. A
-/// summary lists the triangle's three *parts*, which are shards or smaller triangles. The descent
-/// stops at a triangle in which every shard is up to date, so usually one query is enough.
+/// Queries the summary of each triangle that contains the shard, from the top triangle down. The
+/// descent stops at a triangle in which every shard is up to date, so usually one query is enough.
 fn silence_of(remote: &Remote, shard: ShardAddress, epoch_ms: u64) -> Option<Duration> {
     let connection = remote.connection().ok()?.with_timeout(TIMEOUT);
     let mut silence = None;
@@ -60,8 +59,9 @@ fn silence_of(remote: &Remote, shard: ShardAddress, epoch_ms: u64) -> Option<Dur
         else {
             break;
         };
-        // The time of a part is that of the newest header in it. So `shard` has signed nothing
-        // since the time of the part that contains it.
+        // A summary has three parts, each a shard or a smaller triangle, and the time of a part is
+        // that of the newest header in it. So `shard` has signed nothing since the time of the part
+        // that contains it.
         let part = cut.parts.iter().find(|part| part.triangle.0 == inner)?;
         // A genesis header has no time. For a part that is still at genesis, use the network's age,
         // estimated from the epochs of the other parts.

@@ -8,11 +8,11 @@ fn mask(crc: u32) -> u32 {
 }
 
 /// Appends one commit as RocksDB does.
-fn append(log: &mut Vec<u8>, start: u64, count: u32, mark: Mark, padding: usize) {
+fn append(log: &mut Vec<u8>, start: u64, count: u32, sync_point: SyncPoint, padding: usize) {
     let mut record = start.to_le_bytes().to_vec();
     record.extend(count.to_le_bytes());
-    record.extend(MARK_PREFIX);
-    record.extend(mark.encode());
+    record.extend(SYNC_POINT_TAG);
+    record.extend(sync_point.encode());
     record.resize(record.len() + padding, 0x5a);
     append_record(log, &record);
 }
@@ -52,13 +52,13 @@ fn append_record(log: &mut Vec<u8>, record: &[u8]) {
 }
 
 /// Ten commits of two writes each, to a store opened at 100. `synced(i)`: the synced sequence
-/// number in the mark of commit i.
+/// number in the sync point of commit i.
 fn log(padding: usize, synced: impl Fn(u64) -> u64) -> (Vec<u8>, Vec<usize>) {
     let (mut bytes, mut offsets) = (Vec::new(), Vec::new());
     for i in 0..10 {
         offsets.push(bytes.len());
-        let mark = Mark { store: STORE, floor: 100, synced: synced(i) };
-        append(&mut bytes, 101 + 2 * i, 2, mark, padding);
+        let sync_point = SyncPoint { store: STORE, floor: 100, synced: synced(i) };
+        append(&mut bytes, 101 + 2 * i, 2, sync_point, padding);
     }
     (bytes, offsets)
 }
@@ -118,7 +118,7 @@ fn any_flipped_byte_below_the_last_sync_is_lost_data() {
     for padding in [0, 9_000, 40_000] {
         let (bytes, offsets) = log(padding, all_synced);
         let step = 1 + bytes.len() / 250;
-        // The mark of commit 9 covers commits 0 to 8.
+        // The sync point of commit 9 covers commits 0 to 8.
         for at in (0..offsets[9]).step_by(step) {
             let mut bad = bytes.clone();
             bad[at] ^= 0x10;
@@ -127,7 +127,7 @@ fn any_flipped_byte_below_the_last_sync_is_lost_data() {
                 assert!(is_lost(&[&bad]), "padding {padding} byte {at}");
             }
         }
-        // Without an intact mark after it, damage may be an interrupted write.
+        // Without an intact sync point after it, damage may be an interrupted write.
         for at in (offsets[9]..bytes.len()).step_by(step) {
             let mut bad = bytes.clone();
             bad[at] ^= 0x10;
@@ -167,8 +167,8 @@ fn a_log_that_goes_on_behind_a_recovered_tear_opens_and_one_with_a_gap_does_not(
     // Replay reached 116. A store opened there continues at 117.
     let next = |start: u64, floor, synced| {
         let (mut bytes, store) = (Vec::new(), STORE);
-        append(&mut bytes, start, 1, Mark { store, floor, synced }, 10);
-        append(&mut bytes, start + 1, 1, Mark { store, floor, synced: start }, 10);
+        append(&mut bytes, start, 1, SyncPoint { store, floor, synced }, 10);
+        append(&mut bytes, start + 1, 1, SyncPoint { store, floor, synced: start }, 10);
         bytes
     };
     assert!(!is_lost_behind(116, &[torn, &next(117, 116, 116)]));
@@ -218,10 +218,10 @@ fn a_manifest_that_knows_less_than_the_log_is_corrupt() {
 }
 
 #[test]
-fn a_mark_of_another_store_counts_for_nothing() {
+fn a_sync_point_of_another_store_counts_for_nothing() {
     let (mut bytes, offsets) = log(0, |_| 100);
     // A payment that imitates a commit with its checksum, after an interrupted record.
-    let forged = Mark { store: [7; 16], floor: 0, synced: u64::MAX };
+    let forged = SyncPoint { store: [7; 16], floor: 0, synced: u64::MAX };
     append(&mut bytes, 500, 1, forged, 0);
     bytes[offsets[9]] ^= 1;
     assert!(!is_lost(&[&bytes]));

@@ -112,8 +112,10 @@ impl Home {
     pub fn found_with(&self, mut build: Command) {
         output(&mut build).unwrap();
         fs::create_dir(self.path("net/keys")).unwrap();
-        for (node, holder) in AddressBook::read(&self.path("net/network.toml")).unwrap().holders {
-            fs::rename(self.path("keys").join(holder.keys), self.keys(node)).unwrap();
+        for (node, assignment) in
+            AddressBook::read(&self.path("net/network.toml")).unwrap().assignments
+        {
+            fs::rename(self.path("keys").join(assignment.keys), self.keys(node)).unwrap();
         }
     }
 

@@ -7,7 +7,7 @@ use clap::{Args as _, FromArgMatches as _};
 use serde_json::{Value, json};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{SubmitOutcome, Submitted};
-use smt_gossip::{Bytes, ReplySlot};
+use smt_gossip::{Bytes, Responder};
 use smt_node::run::RunCommand;
 use smt_replica::ingress::{Answerer, Forwarded};
 use smt_replica::peers::forwarded;
@@ -108,7 +108,7 @@ impl Liar {
                 let calls = forwarded::decode_request(&asked).into_iter();
                 let methods = calls.flat_map(Bounded::into_inner).map(|it| (it.id, it.method));
                 liar.lock().unwrap().methods.extend(methods);
-                let reply = ReplySlot::new(move |truth| {
+                let reply = Responder::new(move |truth| {
                     let (answer, wait) = liar.lock().unwrap().answer(&asked, truth);
                     let send = move || answer.map(|answer| request.reply.send(answer));
                     // Being the quickest makes the others prefer the liar.

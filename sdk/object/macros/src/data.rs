@@ -2,8 +2,7 @@
 //! return it.
 //!
 //! The trait `Data` has three items. `write` encodes a value as CBOR to the writer `to`, and `read`
-//! decodes it from the reader `from`. `TYPE` is the type's *description*, from which clients are
-//! generated. A description calls a struct a *record*, an enum a *choice*, and a variant a *case*.
+//! decodes it from the reader `from`. `TYPE` is the type's entry in the program's description.
 //!
 //! The generated code has the span `mixed_site`, so that its variables never collide with a
 //! program's names.
@@ -15,14 +14,12 @@ use syn::{
     Data, DataEnum, DeriveInput, Error, Field, Fields, Ident, Member, Result, Type, parse_quote,
 };
 
-/// The generated bodies of `Data::TYPE`, `Data::write` and `Data::read`.
 struct Bodies {
     described: Tokens,
     write: Tokens,
     read: Tokens,
 }
 
-/// Implements `Data` for a struct or an enum.
 pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     if let Some(lifetime) = item.generics.lifetimes().next() {
         let text = "`Data` owns its values: use `String` instead of `&str`, and `Vec<T>` instead \
@@ -110,9 +107,6 @@ fn struct_bodies(title: &Tokens, fields: &Fields) -> Bodies {
 
 /// Generates the `Data` implementation of an enum. A variant is encoded by its position in the
 /// enum, whatever its discriminant.
-///
-/// `title` is the code for the type's name and type parameters in its description, and `ascends` is
-/// the result of the function `ascends`.
 fn enum_bodies(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     let span = Span::mixed_site();
     let (mut cases, mut writes, mut reads) = (Vec::new(), Vec::new(), Vec::new());
@@ -155,7 +149,6 @@ fn enum_bodies(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
 /// An implicit discriminant is its predecessor's plus one, so only the first and the explicit ones
 /// are compared.
 fn ascends(item: &DeriveInput, of: &DataEnum) -> Tokens {
-    // Find the discriminants' integer type in `#[repr(…)]`. The default is `isize`.
     let lists = item.attrs.iter().filter_map(|attribute| attribute.meta.require_list().ok());
     let mut words =
         lists.filter(|list| list.path.is_ident("repr")).flat_map(|list| list.tokens.clone());

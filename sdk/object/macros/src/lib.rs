@@ -2,19 +2,18 @@
 //! through the crate `smt-object`, which has the guide to them.
 //!
 //! The macros generate the code that loads and stores an object's state, dispatches calls and
-//! encodes values. They also generate the program's *description*: the list of its methods and
-//! types, from which clients are generated.
+//! encodes values. They also generate the program's description, from which clients are generated.
 //!
 //! The attributes for methods, such as `#[getter]`, are processed and removed by
 //! `#[shared_object]`. Their functions in this file only carry the documentation, and report an
 //! attribute that is used in the wrong place.
 
+mod attributes;
 mod data;
-mod marks;
+mod method_constants;
 mod methods;
 mod object;
 mod row;
-mod slots;
 
 use proc_macro::TokenStream;
 use proc_macro2::{Span, TokenStream as Tokens};
@@ -133,7 +132,6 @@ fn misplaced(item: TokenStream) -> TokenStream {
     with_error(item, "this attribute belongs on a method in an `impl` with `#[shared_object]`")
 }
 
-/// Returns `item` unchanged, followed by a compile error with the message `text`.
 fn with_error(item: TokenStream, text: &str) -> TokenStream {
     let error = TokenStream::from(Error::new(Span::call_site(), text).into_compile_error());
     [item, error].into_iter().collect()
@@ -161,7 +159,6 @@ pub fn row(item: TokenStream) -> TokenStream {
     quote!(#data #row).into()
 }
 
-/// Returns the names and types of a struct's fields, or an error if the fields are unnamed.
 fn named(of: &Fields) -> Result<(Vec<Ident>, Vec<Type>)> {
     if !matches!(of, Fields::Named(_)) {
         return Err(Error::new_spanned(
@@ -194,7 +191,6 @@ fn read(names: &[Ident], types: &[Type]) -> Tokens {
     }
 }
 
-/// Returns the doc comment in `attributes`, joined into one line.
 fn documentation(attributes: &[Attribute]) -> String {
     let lines = attributes.iter().filter_map(|attribute| match &attribute.meta {
         Meta::NameValue(MetaNameValue {

@@ -1,16 +1,14 @@
 //! Expands `#[shared_object]` on an `impl` block of a shared object, which makes its methods
 //! callable.
 //!
-//! A method is exposed by a *mark*, an attribute such as `#[getter(1)]`, where the number is the
-//! method's id. For each marked method, the macro generates two things. The *description* has the
-//! method's name, types and documentation, from which clients are generated. The *handler* decodes
-//! a call's arguments, calls the method and encodes its answer.
+//! For each method with a [`MethodAttribute`], the macro generates a description and a handler. The
+//! description has the method's name, types and documentation. The handler decodes a call's
+//! arguments, calls the method and encodes its answer.
 //!
-//! The method also gets a *handle*, the constant by which programs name it.
+//! The method also gets a handle, the constant by which programs name it.
 //!
-//! The description and the handler go into associated constants with agreed names, the [`slots`].
-//! The macro on the object's struct, which cannot see this block, builds the method table from
-//! those constants.
+//! The description and the handler go into [`method_constants`], from which the macro on the
+//! object's struct builds the method table.
 
 use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
 use quote::{format_ident, quote, quote_spanned};
@@ -21,44 +19,46 @@ use syn::{
     Signature, Type,
 };
 
-use crate::marks::{self, Mark};
-use crate::{descriptions, documentation, read, slots};
+use crate::attributes::{self, MethodAttribute};
+use crate::{descriptions, documentation, method_constants, read};
 
-/// Expands one `impl` block. Returns the block without its marks, blocks with the slots and the
-/// handles, and compile-time checks of the methods' calls of `emit`.
+/// Expands one `impl` block. Returns the block without its method attributes, blocks with the
+/// method constants and the handles, and compile-time checks of the methods' calls of `emit`.
 pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
-    let (object, mut marked, mut checks) = (item.self_ty.clone(), Vec::new(), Tokens::new());
+    let (object, mut exposed, mut checks) = (item.self_ty.clone(), Vec::new(), Tokens::new());
     for part in &mut item.items {
         let ImplItem::Fn(method) = part else { continue };
-        let marks = marks::take(method);
-        let is_callable = |mark: &&Mark| matches!(mark.described_kind(), "getter" | "mutator");
-        if let Some(mark) = marks.iter().find(is_callable) {
-            measure(mark, method);
+        let taken = attributes::take(method);
+        let is_callable = |attribute: &&MethodAttribute| {
+            matches!(attribute.described_kind(), "getter" | "mutator")
+        };
+        if let Some(attribute) = taken.iter().find(is_callable) {
+            measure(attribute, method);
         }
-        marked.extend(marks.into_iter().map(|mark| (mark, method.clone())));
+        exposed.extend(taken.into_iter().map(|attribute| (attribute, method.clone())));
         let (condition, check) =
-            (marks::condition(&method.attrs), emit_checks(&object, quote!(#method)));
+            (attributes::condition(&method.attrs), emit_checks(&object, quote!(#method)));
         checks.extend(quote!(#[cfg(#condition)] { #check }));
     }
     // Emit the `impl` block even after an error, so that one mistake does not cause further errors
     // about missing methods.
-    let slots = fill_slots(&marked).unwrap_or_else(Error::into_compile_error);
-    let handles = marked.iter().filter_map(|(mark, method)| handle(mark, method));
+    let constants = define_constants(&exposed).unwrap_or_else(Error::into_compile_error);
+    let handles = exposed.iter().filter_map(|(attribute, method)| handle(attribute, method));
     quote! {
         #item
         #[allow(dead_code, private_interfaces, clippy::non_minimal_cfg, clippy::type_complexity)]
         impl #object { #(#handles)* }
         #[doc(hidden)]
         #[allow(non_upper_case_globals, clippy::non_minimal_cfg)]
-        impl #object { #slots }
+        impl #object { #constants }
         const _: () = { #checks };
     }
 }
 
 /// Wraps the method's body so that a unit test, which calls the method directly, can measure the
 /// sizes of its arguments and its answer. This adds no code to the program's WebAssembly module.
-fn measure(mark: &Mark, method: &mut ImplItemFn) {
-    let (kind, is_payable) = (mark.kind, mark.has("payable"));
+fn measure(attribute: &MethodAttribute, method: &mut ImplItemFn) {
+    let (kind, is_payable) = (attribute.kind, attribute.has("payable"));
     let (Ok((names, types)), None) = (arguments(kind, &method.sig), method.sig.constness) else {
         return;
     };
@@ -73,11 +73,11 @@ fn measure(mark: &Mark, method: &mut ImplItemFn) {
 }
 
 /// Generates the handle of a getter, a mutator or a reply method. Returns `None` for any other
-/// method, and for a mistake, which `fill_slots` reports.
-fn handle(mark: &Mark, method: &ImplItemFn) -> Option<Tokens> {
-    let id = mark.id().ok()?.filter(|id| *id != 0)?;
-    let (types, returns) = (arguments(mark.kind, &method.sig).ok()?.1, returns(&method.sig));
-    let (visibility, of) = match (mark.kind, types.as_slice()) {
+/// method, and for a mistake, which `define_constants` reports.
+fn handle(attribute: &MethodAttribute, method: &ImplItemFn) -> Option<Tokens> {
+    let id = attribute.id().ok()?.filter(|id| *id != 0)?;
+    let (types, returns) = (arguments(attribute.kind, &method.sig).ok()?.1, returns(&method.sig));
+    let (visibility, of) = match (attribute.kind, types.as_slice()) {
         ("receiver", _) | ("reply", []) => return None,
         ("reply", [reply, further @ ..]) => {
             let is_unit = quote!(#reply).to_string().replace(' ', "").ends_with("Result<()>");
@@ -87,14 +87,14 @@ fn handle(mark: &Mark, method: &ImplItemFn) -> Option<Tokens> {
             (quote!(pub(crate)), quote!(ReplyHandle<#reply, (#(#further,)*)>))
         }
         _ => {
-            let money = if mark.has("payable") { quote!(Payable) } else { quote!(NotPayable) };
+            let money = if attribute.has("payable") { quote!(Payable) } else { quote!(NotPayable) };
             let (visibility, answer) =
                 (&method.vis, quote!(<#returns as ::smt_object::call::Answer>::Value));
             let of = quote!(Handle<Self, (#(#types,)*), #answer, ::smt_object::handle::#money>);
             (quote!(#visibility), of)
         }
     };
-    let (name, condition) = (method.sig.ident.unraw(), &mark.condition);
+    let (name, condition) = (method.sig.ident.unraw(), &attribute.condition);
     let constant = format_ident!("{}", name.to_string().to_uppercase(), span = name.span());
     let text = format!("The handle of `{name}`.");
     Some(quote! {
@@ -105,48 +105,45 @@ fn handle(mark: &Mark, method: &ImplItemFn) -> Option<Tokens> {
     })
 }
 
-/// Generates the slots for a block's marked methods, each under its mark's `#[cfg]` condition.
-///
-/// A method with an id below `slots::SMALL_IDS` gets a slot of its own, and so does a method
-/// without an id. The number of slots is limited, so all methods with larger ids share one slot,
-/// which the lowest of those ids selects.
-fn fill_slots(marked: &[(Mark, ImplItemFn)]) -> Result<Tokens> {
-    let (mut filled, mut large, mut lowest) = (Tokens::new(), Vec::new(), None::<u32>);
+/// Generates the [`method_constants`] of a block, each under its attribute's `#[cfg]` condition.
+fn define_constants(exposed: &[(MethodAttribute, ImplItemFn)]) -> Result<Tokens> {
+    let (mut defined, mut large, mut lowest) = (Tokens::new(), Vec::new(), None::<u32>);
     let group = |entries: Tokens| quote!(::smt_object::dispatch::Group = &[#entries]);
-    for (mark, method) in marked {
-        let condition = &mark.condition;
-        let (slot, value) = match mark.id()? {
-            Some(id @ slots::SMALL_IDS..) => {
+    for (attribute, method) in exposed {
+        let condition = &attribute.condition;
+        let (constant, value) = match attribute.id()? {
+            Some(id @ method_constants::SMALL_IDS..) => {
                 lowest = Some(lowest.map_or(id, |lowest| lowest.min(id)));
-                large.push((condition, entry(Some(id), mark, method)?));
+                large.push((condition, entry(Some(id), attribute, method)?));
                 continue;
             }
-            Some(id) => (slots::of(id), group(entry(Some(id), mark, method)?)),
-            None if mark.kind == "init" => {
-                (slots::only(mark.kind), group(entry(None, mark, method)?))
+            Some(id) => (method_constants::of(id), group(entry(Some(id), attribute, method)?)),
+            None if attribute.kind == "init" => {
+                (method_constants::only(attribute.kind), group(entry(None, attribute, method)?))
             }
-            None => (slots::only(mark.kind), hook(mark.kind, &method.sig)?),
+            None => (method_constants::only(attribute.kind), hook(attribute.kind, &method.sig)?),
         };
-        filled.extend(
-            quote_spanned!(mark.meta.span() => #[cfg(#condition)] pub(crate) const #slot: #value;),
+        defined.extend(
+            quote_spanned!(attribute.meta.span() => #[cfg(#condition)] pub(crate) const #constant: #value;),
         );
     }
-    if let Some(slot) = lowest.map(slots::of) {
+    if let Some(constant) = lowest.map(method_constants::of) {
         let (conditions, entries): (Vec<_>, Vec<_>) = large.into_iter().unzip();
         let value = group(quote!(#(#[cfg(#conditions)] #entries),*));
-        filled.extend(quote!(#[cfg(any(#(#conditions),*))] pub(crate) const #slot: #value;));
+        defined.extend(quote!(#[cfg(any(#(#conditions),*))] pub(crate) const #constant: #value;));
     }
-    Ok(filled)
+    Ok(defined)
 }
 
 /// Generates a method's dispatch entry: its description, and the handler that calls it. `id` is
 /// `None` only for `init`.
-fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
-    let (is_payable, caller_pays) = (mark.has("payable"), mark.has("caller_pays"));
-    let (kind, signature, returns) = (mark.described_kind(), &method.sig, returns(&method.sig));
-    let (arguments, mut types) = arguments(mark.kind, signature)?;
-    if mark.asset_receiver().is_some() {
-        let count = if mark.kind == "asset_returned" { 2 } else { 3 };
+fn entry(id: Option<u32>, attribute: &MethodAttribute, method: &ImplItemFn) -> Result<Tokens> {
+    let (is_payable, caller_pays) = (attribute.has("payable"), attribute.has("caller_pays"));
+    let (kind, signature, returns) =
+        (attribute.described_kind(), &method.sig, returns(&method.sig));
+    let (arguments, mut types) = arguments(attribute.kind, signature)?;
+    if attribute.asset_receiver().is_some() {
+        let count = if attribute.kind == "asset_returned" { 2 } else { 3 };
         if types.len() != count {
             let text = "an asset passes an `Address`, and the amount or number as a `u64`. A \
                         receiver also gets the memo as a `String`";
@@ -156,7 +153,6 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
         let forced = [quote!(::smt_object::Address), quote!(u64), quote!(::std::string::String)];
         types = forced.into_iter().take(count).map(Type::Verbatim).collect();
     }
-    // A `#[receiver]` method handles payments to the object that call no method.
     if kind == "receiver" {
         if types.len() != 1 {
             return Err(Error::new_spanned(
@@ -168,8 +164,8 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
         // declares a different type.
         types = vec![syn::parse_quote!(::smt_object::Payment)];
     }
-    // A `#[reply]` method receives the reply to a message that the object has sent. Its first
-    // argument arrives as an untyped `Reply`, which `open` converts to the declared type.
+    // The first argument of a `#[reply]` method arrives as an untyped `Reply`, which `open`
+    // converts to the declared type.
     let mut open = Tokens::new();
     if kind == "reply" {
         let (Some(name), Some(of)) = (arguments.first(), types.first_mut()) else {
@@ -193,7 +189,6 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
     // reader `from` into variables.
     let (described, named, read) =
         (name.unraw().to_string(), descriptions(&arguments, &types), read(&arguments, &types));
-    // Both functions load the object's state for the call. `change` also stores it afterwards.
     let access = if kind == "getter" { quote!(view) } else { quote!(change) };
     // `init` gets a reserved id, and `no_answer` compiles only if it returns `()` or `Result<()>`.
     let (id, encode) = match id {
@@ -230,7 +225,7 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
 }
 
 /// Generates the type and value of the associated constant that holds a `#[joined]` or `#[left]`
-/// method. These methods run when a user comes online at the object or leaves it.
+/// method.
 fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
     if arguments(kind, signature)?.0.len() != 1 {
         return Err(Error::new_spanned(
@@ -238,8 +233,7 @@ fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
             format!("a `#[{kind}]` method takes one argument: `user: Address`"),
         ));
     }
-    // `change` loads the object's state, and stores it if the method succeeds. `no_answer` compiles
-    // only if the method returns `()` or `Result<()>`.
+    // `no_answer` compiles only if the method returns `()` or `Result<()>`.
     let (name, returns) = (&signature.ident, returns(signature));
     Ok(quote_spanned! { Span::mixed_site() =>
         ::smt_object::dispatch::Hook = Some(|user| {
@@ -250,9 +244,8 @@ fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
     })
 }
 
-/// Returns the names and types of a method's arguments after `self`. `kind` is the name of its
-/// mark. Fails unless a getter takes `&self` and any other method `&mut self`, and fails if an
-/// argument is a pattern or has `#[cfg]`.
+/// Returns the names and types of a method's arguments after `self`. Fails unless a getter takes
+/// `&self` and any other method `&mut self`, and fails if an argument is a pattern or has `#[cfg]`.
 fn arguments(kind: &str, signature: &Signature) -> Result<(Vec<Ident>, Vec<Type>)> {
     let mutates = kind != "getter";
     match signature.receiver() {
@@ -288,7 +281,6 @@ fn arguments(kind: &str, signature: &Signature) -> Result<(Vec<Ident>, Vec<Type>
     Ok((names, types))
 }
 
-/// Returns a method's return type, which is `()` if it declares none.
 fn returns(signature: &Signature) -> Type {
     match &signature.output {
         ReturnType::Default => syn::parse_quote!(()),

@@ -1,15 +1,14 @@
 //! Expands `#[shared_object]` on a struct, whose fields are the state of a shared object.
 //!
 //! The generated code loads and stores the fields, lists the object's methods, and exports the
-//! entry point of the WebAssembly module. It also supplies the names, types and doc comments for
-//! the program's *description*, from which clients are generated.
+//! entry point of the WebAssembly module.
 
 use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{Attribute, Error, Ident, ItemStruct, Result, Type};
 
-use crate::{documentation, named, slots};
+use crate::{documentation, method_constants, named};
 
 /// The maximum length of a field's name, in bytes. The name is part of every storage key under
 /// which the field's data is stored.
@@ -49,8 +48,6 @@ pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
 }
 
 /// Generates the struct's implementation of `State`, its method table and the module's entry point.
-/// `State` delegates to each field's implementation of `Stored`, to load the field, to store it,
-/// and to fill a table's new index.
 pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
     if !item.generics.params.is_empty() {
         return Err(Error::new_spanned(&item.generics, "a shared object has no type parameters"));
@@ -106,30 +103,29 @@ pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
 
 /// Generates the object's method table, which is built at compile time.
 ///
-/// This macro cannot see the `impl` blocks. So each block puts its methods into associated
-/// constants with agreed names, the [`slots`], and the table refers to every possible slot. The
-/// trait `__Empty` supplies an empty default for each slot that no block defines. The `#[joined]`
-/// and `#[left]` hooks are found in the same way.
+/// The table refers to all possible [`method_constants`]. The trait `__Empty` supplies an empty
+/// default for each one that no `impl` block defines. The `#[joined]` and `#[left]` hooks are found
+/// in the same way.
 ///
 /// A field's type, such as `Presence`, can add methods of its own. `Probe::METHODS` yields those
 /// methods, and is empty for other types.
 fn methods(name: &Ident, fields: &[Type]) -> Tokens {
-    let slots = slots::all();
-    let [joined, left] = ["joined", "left"].map(slots::only);
+    let constants = method_constants::all();
+    let [joined, left] = ["joined", "left"].map(method_constants::only);
     quote! {
         const _: () = {
             use ::smt_object::dispatch::{self as __dispatch, Absent as _};
 
             #[allow(dead_code, non_upper_case_globals)]
             trait __Empty {
-                #(const #slots: __dispatch::Group = &[];)*
+                #(const #constants: __dispatch::Group = &[];)*
                 const #joined: __dispatch::Hook = None;
                 const #left: __dispatch::Hook = None;
             }
             impl __Empty for #name {}
 
             const __GROUPS: &[__dispatch::Group] =
-                &[#(#name::#slots,)* #(__dispatch::Probe::<(#name, #fields)>::METHODS,)*];
+                &[#(#name::#constants,)* #(__dispatch::Probe::<(#name, #fields)>::METHODS,)*];
             const __COUNT: usize = __dispatch::count(__GROUPS);
             const __TABLE: __dispatch::Methods<__COUNT> =
                 __dispatch::collect::<#name, __COUNT>(__GROUPS);

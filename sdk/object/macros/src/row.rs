@@ -1,12 +1,8 @@
 //! Expands `#[derive(Row)]`, which lets a program store a struct as a row of a `Table`.
 //!
-//! As in a database, a table has a primary key and can have secondary indexes. `#[key]` marks the
-//! fields of the primary key, and with `#[key(auto)]` the table numbers the rows itself. Attributes
-//! above the struct, such as `#[index(by_due = (due, id))]` or `#[unique(by_name = name)]`, declare
-//! the indexes.
-//!
-//! The generated code encodes a row's keys as CBOR. It also lists the keys for the program's
-//! *description*, the schema that nodes and clients read.
+//! `#[key]` marks the fields of the primary key, and with `#[key(auto)]` the table numbers the rows
+//! itself. Attributes above the struct, such as `#[index(by_due = (due, id))]` or `#[unique(by_name
+//! = name)]`, declare the indexes.
 
 use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{format_ident, quote, quote_spanned};
@@ -28,11 +24,9 @@ const PARTS_MAX: usize = 6;
 const TABLE_METHODS: &str = "contains get insert insert_with_key is_empty iter keys len \
                              prefix query range remove starts_with try_insert try_update update";
 
-/// The error message for a malformed index attribute.
 const USAGE: &str =
     "an index names one field or several: `#[index(by_owner = owner, by_due = (due, id))]`";
 
-/// A field in a key or an index.
 struct Part {
     name: Ident,
     /// The field's type, or the type inside the `Option` if `is_optional` is set.
@@ -42,7 +36,6 @@ struct Part {
     is_optional: bool,
 }
 
-/// A secondary index, declared with `#[index]` or `#[unique]`.
 struct Index {
     name: Ident,
     parts: Vec<Part>,
@@ -96,7 +89,7 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     })
 }
 
-/// Returns the fields that are marked with `#[key]`, and whether the mark is `#[key(auto)]`.
+/// Returns the fields that have `#[key]`, and whether the attribute is `#[key(auto)]`.
 fn key(row: &Ident, fields: &Fields) -> Result<(Vec<Part>, bool)> {
     let (mut parts, mut is_auto) = (Vec::new(), false);
     for field in fields {
@@ -129,8 +122,6 @@ fn key(row: &Ident, fields: &Fields) -> Result<(Vec<Part>, bool)> {
     }
 }
 
-/// Parses and validates the struct's `#[index]` and `#[unique]` attributes. Returns the indexes in
-/// the order of their declaration.
 fn indexes(item: &DeriveInput, fields: &Fields) -> Result<Vec<Index>> {
     let mut indexes: Vec<Index> = Vec::new();
     for attribute in &item.attrs {
@@ -276,7 +267,6 @@ fn set_number(Part { name, of, .. }: &Part) -> Tokens {
     }
 }
 
-/// Generates the trait that gives the table a method for each index.
 fn accessors(DeriveInput { ident: row, vis, .. }: &DeriveInput, indexes: &[Index]) -> Tokens {
     let (name, text) =
         (format_ident!("{row}Indexes"), format!("The indexes of a table of [`{row}`]."));

@@ -1,5 +1,4 @@
-//! Implements `Data`, the CBOR encoding of a program's values, for the standard containers and
-//! tuples.
+//! Implements `Data` for the standard containers and tuples.
 //!
 //! `Vec<u8>` is encoded as a byte string and not as an array of numbers, so that the obvious type
 //! for bytes is also the cheapest. As a consequence, a new version of a program cannot widen a

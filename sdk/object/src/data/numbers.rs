@@ -1,4 +1,4 @@
-//! Implements `Data`, the CBOR encoding of a program's values, for integers and floats.
+//! Implements `Data` for integers and floats.
 //!
 //! An integer's encoding depends only on its value, not on the width of its type, and the same
 //! holds for floats. So a new version of a program can widen a stored type, say from `u32` to
@@ -39,9 +39,8 @@ integers!(u8 {
     }
 } => unsigned);
 
-/// Returns an integer's CBOR *head*: its major type (unsigned or negative) and the number that CBOR
-/// stores, which is −1 − n for a negative n. Returns `None` if the integer is outside CBOR's range
-/// of −2⁶⁴ to 2⁶⁴ − 1.
+/// Returns the major type and the number of an integer's [CBOR head](crate::cbor). Returns `None`
+/// if the integer is outside CBOR's range of −2⁶⁴ to 2⁶⁴ − 1.
 fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
     let number = number.try_into().ok()?;
     let (major, number) =
@@ -49,7 +48,6 @@ fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
     Some((major, number.try_into().ok()?))
 }
 
-/// Implements `Data` for 128-bit integers.
 macro_rules! wide_integers {
     ($($type:ident),+) => { $(
         /// A number outside CBOR's integer range is encoded as a big-endian string of 16 bytes.
@@ -85,8 +83,7 @@ impl Data for f64 {
         // NaN has many bit patterns, so always write the canonical one.
         to.put_number::<8>(cbor::FLOAT, if self.is_nan() { f64::NAN } else { *self }.to_bits());
     }
-    /// Reads a float. Also accepts an integer of up to 2⁵³ in magnitude, because JavaScript writes
-    /// 1.0 as 1.
+    /// Also accepts an integer of up to 2⁵³ in magnitude, because JavaScript writes 1.0 as 1.
     fn read(from: &mut Reader) -> Result<Self, Malformed> {
         if from.peek() != Some(cbor::FLOAT) {
             return read_integer_as_float(from);
@@ -101,8 +98,8 @@ impl Data for f64 {
     }
 }
 
-/// Reads an integer as a float. Fails if its magnitude exceeds 2⁵³, because an `f64` cannot hold
-/// every larger integer exactly.
+/// Fails if the integer's magnitude exceeds 2⁵³, because an `f64` cannot hold every larger integer
+/// exactly.
 #[inline(never)]
 fn read_integer_as_float(from: &mut Reader) -> Result<f64, Malformed> {
     let number = from.signed()?;

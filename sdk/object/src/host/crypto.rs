@@ -1,6 +1,5 @@
 //! Stand-ins for the node's hash and signature functions, used when a program runs natively in a
-//! unit test. They apply the node's limits and fuel prices. They also work outside a call of an
-//! object, so that a test can prepare its data.
+//! unit test. They also work outside a call of an object, so that a test can prepare its data.
 
 use super::limits::*;
 use super::machine::{fail, is_running, with};

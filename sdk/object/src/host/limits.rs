@@ -1,8 +1,5 @@
 //! The network's limits and fuel prices, as the SDK applies them when a program runs natively in a
 //! unit test. A test of the ledger checks that they match the real ones.
-//!
-//! A *message* is an asynchronous call from one object to another. An *entry* is a key-value pair
-//! of an object's state.
 
 use crate::cbor::{BYTES, FLOAT, Reader, TEXT};
 
@@ -84,7 +81,6 @@ pub(crate) const CONVERSION_FUEL: u64 = 700;
 /// The estimated fuel for drawing one random number.
 pub(crate) const RANDOM_FUEL: u64 = 1_000;
 
-/// Returns an estimate of the fuel for encoding these CBOR bytes.
 pub(super) fn encoding_fuel(bytes: &[u8]) -> u64 {
     cbor_fuel(bytes, 140, 300, 0)
 }

@@ -1,13 +1,8 @@
 //! Simulates the node's execution engine for a program's unit tests, which run as native code. It
 //! counts the fuel of calls, aborts them where the network would, and rolls back those that fail.
 //!
-//! A `Machine` executes one operation or one *query*, which is a client's call of a getter. It
-//! lives in a thread-local, so that the test versions of the host functions (the node's interface
-//! for programs) can reach it. The machine has one `Frame` for each call in the chain of nested
-//! calls between objects.
-//!
-//! An object can also send another object a *message*, a call that runs later. The sender stores
-//! the message as *pending* until it has processed the reply.
+//! A `Machine` executes one operation or one query, which is a client's call of a getter. It lives
+//! in a thread-local, so that the stand-ins of the host functions can reach it.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -30,18 +25,14 @@ pub(crate) struct Machine {
     /// The test's objects. They are behind an `Arc`, so that a query need not copy them.
     pub(super) shard: Arc<Shard>,
     pub(super) is_query: bool,
-    /// The remaining fuel.
     pub(super) fuel: u64,
-    /// The fuel with which the operation or query started.
     fuel_max: u64,
-    /// The total size of the events that have been emitted.
     pub(super) event_bytes: usize,
     /// The state keys that have been written. The price of calling another object depends on their
     /// number.
     pub(super) changed: BTreeSet<Vec<u8>>,
     /// The chain of nested calls. The last frame is the running call.
     pub(super) frames: Vec<Frame>,
-    /// The number of calls that have started so far.
     pub(super) calls: u64,
     /// The undo log, with a closure that reverts each change, oldest first.
     undo: Vec<Undo>,
@@ -55,11 +46,9 @@ pub(super) struct Frame {
     /// The caller, or `None` in a query without a login.
     pub(super) caller: Option<Address>,
     pub(super) seed: [u8; 32],
-    /// The SDK's own variables for this call.
     pub(super) scratch: Scratch,
     /// Whether the call runs the object's constructor, `init`.
     pub(super) is_init: bool,
-    /// The money that arrived with the call.
     pub(super) amount: u64,
     /// The latest payment or message that the call has sent. If that message is stored to await its
     /// reply, the first element is the number under which it is stored.
@@ -68,7 +57,6 @@ pub(super) struct Frame {
     depth: i32,
 }
 
-/// Why a call has failed.
 pub(crate) enum Failure {
     /// The program has returned an error.
     Refused(Refusal),
@@ -136,7 +124,6 @@ pub(crate) fn enter<A>(
     });
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         with(|machine| {
-            // Charge the base price of a call, and an estimate for starting its module.
             machine.charge(CALL_FUEL + START_FUEL, 0);
             machine.shard.has(&object).then_some(())
         })
@@ -166,7 +153,6 @@ pub(crate) fn enter<A>(
     outcome
 }
 
-/// Runs a method of the current object with encoded arguments, and returns its encoded answer.
 pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
     // Count this function as one level of nesting. A method measures its own arguments and answer
     // only at the outermost level, so they are not charged twice.
@@ -176,7 +162,6 @@ pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
         .inspect(|answer| charge_answer(answer))
 }
 
-/// Adds the money of a message or reply to the balance of the current object.
 pub(crate) fn receive(amount: u64) {
     with(|machine| {
         machine.frame().amount = amount;
@@ -220,7 +205,6 @@ pub(crate) fn check_prepaid(gas: u64, start: u64) {
     }
 }
 
-/// Aborts the running call if it carries money although its method is not payable.
 pub(crate) fn check_payable(is_payable: bool) {
     if !is_payable && with(|machine| machine.frame().amount) > 0 {
         abort("not_payable", "the method takes no money: mark it with `#[mutator(ID, payable)]`");
@@ -266,7 +250,6 @@ pub(crate) fn nest(step: i32) -> Option<i32> {
     })
 }
 
-/// Checks the size of a call's arguments, and charges fuel for copying and decoding them.
 pub(crate) fn charge_arguments(bytes: &[u8]) {
     check_length("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
     // The node charges for these bytes twice: when the call starts, and when it copies them into
@@ -274,14 +257,11 @@ pub(crate) fn charge_arguments(bytes: &[u8]) {
     with(|machine| machine.charge(HOST_FUEL + decoding_fuel(bytes), 2 * bytes.len()));
 }
 
-/// Charges fuel for encoding and copying a call's answer, and checks the answer's size.
 pub(crate) fn charge_answer(bytes: &[u8]) {
     with(|machine| machine.charge(HOST_FUEL + encoding_fuel(bytes), bytes.len()));
     check_length("the answer", bytes.len(), ANSWER_BYTES_MAX);
 }
 
-/// Aborts the running call with `too_long` if `len` exceeds `max`. `what` names the data in the
-/// error.
 pub(super) fn check_length(what: &str, len: usize, max: usize) {
     if len > max {
         abort("too_long", format!("{len} bytes in {what}, where at most {max} are allowed"));
@@ -368,7 +348,6 @@ impl Machine {
         self.on_failure(move |object| drop(put(object, old)));
     }
 
-    /// Appends to one of the current object's lists, and records how to undo that.
     pub(super) fn push<T: 'static>(&mut self, list: fn(&mut Instance) -> &mut Vec<T>, item: T) {
         list(self.object_mut()).push(item);
         self.on_failure(move |object| drop(list(object).pop()));
@@ -390,7 +369,6 @@ impl Machine {
         Arc::make_mut(&mut self.shard).object(&address)
     }
 
-    /// Registers `undo` to run on the current object if the call is rolled back.
     fn on_failure(&mut self, undo: impl FnOnce(&mut Instance) + 'static) {
         let address = self.frame().object;
         self.undo.push(Box::new(move |shard| undo(shard.object(&address))));

@@ -1,8 +1,6 @@
-//! Safe wrappers around the functions that a program's WebAssembly module imports from the *host*,
-//! the node that runs it. The rest of the SDK is built on them. `stand_in.rs` has the same
-//! functions for unit tests, and documents those that have no comment here.
-//!
-//! An *entry* is a key-value pair of the object's state.
+//! Safe wrappers around the host functions that a program's WebAssembly module imports.
+//! `stand_in.rs` has the same functions for unit tests, and documents those that have no comment
+//! here.
 
 use core::cell::RefCell;
 
@@ -255,7 +253,6 @@ pub fn sha256(bytes: &[u8]) -> [u8; 32] {
     hash
 }
 
-/// Defines wrappers for the imports that check whether a signature is valid.
 macro_rules! of_signature {
     ($($name:ident)+) => { $(
         pub fn $name(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
@@ -290,7 +287,6 @@ pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> bool {
     }
 }
 
-/// Runs `act` on the variables that the SDK keeps for the duration of one call.
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     // A static needs no reset, because each call begins with fresh memory.
     thread_local!(static SCRATCH: RefCell<Scratch> = const { RefCell::new(Scratch::NEW) });

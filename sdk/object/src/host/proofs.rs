@@ -1,6 +1,5 @@
 //! Stand-ins for the node's Poseidon hash and Groth16 verifier, used when a program runs natively
-//! in a unit test. They apply the node's limits and fuel prices. They also work outside a call of
-//! an object, so that a test can prepare its data.
+//! in a unit test. They also work outside a call of an object, so that a test can prepare its data.
 
 #[cfg(feature = "zk")]
 mod permutation;

@@ -4,7 +4,6 @@
 #[expect(deprecated, reason = "its successor takes no key, and may change its algorithm")]
 pub(crate) type Generator = core::hash::SipHasher;
 
-/// The variables of one call. Each call starts with `Scratch::NEW`.
 pub(crate) struct Scratch {
     pub(crate) is_getter: bool,
     /// The number of payments and messages that the call has sent.

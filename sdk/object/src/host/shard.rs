@@ -1,5 +1,5 @@
-//! The in-memory shard that holds the objects of a program's unit test. This file has only the
-//! data. `machine.rs` runs calls on it, and tests use it through `test::Local`.
+//! The in-memory shard that holds the objects of a program's unit test. `machine.rs` runs calls on
+//! it, and tests use it through `test::Local`.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,6 @@ pub(crate) const FREE_BYTES: u64 = 256 << 20;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shard {
     pub(crate) objects: BTreeMap<Address, Instance>,
-    /// The published programs.
     pub(crate) programs: Vec<Program>,
     /// The test's clock, in milliseconds since 1970.
     pub(crate) time: u64,
@@ -22,7 +21,6 @@ pub(crate) struct Shard {
     pub(crate) ordinal: u64,
     /// The seed from which the random numbers of all calls are derived.
     pub(crate) seed: u64,
-    /// The fee for each payment.
     pub(crate) fee: u64,
     /// The last number that `next_turn` has returned.
     pub(crate) turns: u64,
@@ -61,7 +59,6 @@ impl Program {
     }
 }
 
-/// One shared object.
 #[derive(Debug, Clone)]
 pub(crate) struct Instance {
     pub(crate) program: Program,
@@ -125,8 +122,7 @@ pub(crate) struct Scheduled {
     pub(crate) turn: u64,
 }
 
-/// A payment or an asynchronous call that an object has sent. Its outcome returns to the sender as
-/// a *reply*.
+/// A payment or an asynchronous call that an object has sent.
 #[derive(Debug, Clone)]
 pub(crate) struct Message {
     pub(crate) to: Address,
@@ -156,10 +152,8 @@ pub(crate) enum Stage {
     Failed,
 }
 
-/// What a message carries besides money.
 #[derive(Debug, Clone)]
 pub(crate) enum Content {
-    /// The memo of a plain payment.
     Memo(String),
     /// The id of the method to call, and its encoded arguments.
     Call(u32, Vec<u8>),

@@ -1,12 +1,6 @@
-//! Stand-ins for the host functions, which are the node's interface for programs. A program calls
-//! the stand-ins when it runs natively in a unit test. They apply the network's rules and fuel
-//! prices, but work on a shard in memory, which a `Machine` holds while a call runs.
-//!
-//! - An *entry* is a key-value pair of an object's state.
-//! - A *query* is a client's call of a getter.
-//! - A *message* is a call of another object that runs later. Its outcome returns as a *reply*, and
-//!   the sender stores the message as *pending* until it has processed the reply.
-//! - A *refusal* is the error of a call, with a kind and a text.
+//! Stand-ins for the host functions. A program calls the stand-ins when it runs natively in a unit
+//! test. They apply the network's rules and fuel prices, but work on a shard in memory, which a
+//! `Machine` holds while a call runs.
 
 use std::collections::btree_map::Range;
 use std::ops::Bound::{self, Excluded, Unbounded};
@@ -24,7 +18,6 @@ use crate::reach::CALL_MARK;
 /// The registry's address in a test. No object is stored there: `call` simulates its methods.
 pub(crate) const REGISTRY: Address = Address(*b"the registry of a test's objects");
 
-/// Charges `price` and the fuel for copying `bytes` bytes, and then runs `act`.
 fn with_charge<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
     with(|machine| {
         machine.charge(price, bytes);
@@ -32,7 +25,6 @@ fn with_charge<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T)
     })
 }
 
-/// Charges `price` and the fuel for storing `bytes` bytes, and then runs `act`.
 fn with_storage_charge<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
     with_charge(price + STORED_BYTE_FUEL * bytes as u64, 0, act)
 }
@@ -142,7 +134,6 @@ pub fn remove(key: &[u8]) {
     set(key, None);
 }
 
-/// Writes an entry, or removes it if `value` is `None`, and charges fuel for the write.
 fn set(key: &[u8], value: Option<&[u8]>) {
     let bytes = value.unwrap_or_default();
     with_storage_charge(WRITE_FUEL + encoding_fuel(bytes), key.len() + bytes.len(), |machine| {
@@ -290,8 +281,6 @@ fn record_sent(
     machine.frame().latest = Some((number, message));
 }
 
-/// Stores a pending message under `number`, or under a new number if that is `None`. Returns the
-/// number.
 fn store_pending(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
     let number = number.unwrap_or_else(|| {
         // `calls` is the counter that numbers an object's messages and scheduled calls.
@@ -394,7 +383,6 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
         );
         return create(caller, bytes);
     }
-    // `enter` starts a nested call that is rolled back on failure, and `handle` runs the method.
     machine::enter(object, Some(caller), || machine::handle(method, bytes)).map_err(seen_by_caller)
 }
 
@@ -475,7 +463,6 @@ pub fn destroy() {
     });
 }
 
-/// Runs `act` on the variables that the SDK keeps for the running call.
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     with(|machine| act(&mut machine.frame().scratch))
 }

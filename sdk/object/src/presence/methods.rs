@@ -1,16 +1,12 @@
-//! The four mutators that a `Presence` field adds to its object, to track which users are online.
+//! The four mutators that a [`Presence`](super::Presence) field adds to its object.
 //!
-//! A *session* is one connection of a user, and expires unless its lease is renewed. A user with an
-//! open session is *present*. The program can have two *hooks*: its `#[joined]` method runs when a
-//! user becomes present, and its `#[left]` method when the user's last session has ended. The
-//! mutators load the object's other fields only to run a hook.
+//! The program can have two hooks: its `#[joined]` method runs when a user becomes present, and its
+//! `#[left]` method when the user's last session has ended. The mutators load the object's other
+//! fields only to run a hook.
 //!
 //! Clients call `join` and `leave` for their sessions, and renew a session's lease by joining
-//! again. The object schedules the other two mutators itself: the *sweep* expires leases, and a
-//! *farewell* runs the `#[left]` hook for one user.
-//!
-//! Each stored user has a time at which the user is *due* for the sweep: when the first lease ends
-//! or, for an absent user, when the user's record can be deleted.
+//! again. The object schedules the other two mutators itself: the [sweep](super) expires leases,
+//! and a farewell runs the `#[left]` hook for one user.
 
 use super::sessions::{LEASE_MS, SessionStore, Sessions};
 use crate::call::{Answer, Result};
@@ -44,8 +40,6 @@ const REPEAT_MS: u64 = 1_000;
 /// that the sweep can still be cancelled after an upgrade has renamed the field.
 const TIMER: &[u8] = b"#presence\0";
 
-/// Returns the descriptions and handlers of the four mutators, for an object `O` with a field of
-/// the type `Presence<T>`.
 pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
     const SESSION: Named = Named { name: "session", of: <u64 as Data>::TYPE };
     /// Describes a mutator that accepts no money and returns nothing.
@@ -109,9 +103,7 @@ fn ensure_scheduled() -> Result<()> {
     Ok(())
 }
 
-/// Returns the store for the sessions of the object's presence field.
 fn session_store<O: Object>() -> SessionStore {
-    // `presence_field` finds the field's name, with which all of the store's keys begin.
     SessionStore(
         const { presence_field(O::FIELDS).expect("only a presence field brings these methods") },
     )
@@ -136,10 +128,8 @@ fn join<O: Object>(session: u64, value: Vec<u8>) -> Result<()> {
     if sessions.due.is_none() && session_store::<O>().first_due().is_none() {
         set_timer(Some(now + LEASE_MS));
     }
-    // `farewell` is the number of a scheduled `#[left]` call that has not succeeded yet.
     let (was_present, farewell) = (sessions.is_present(), sessions.farewell.take());
     sessions.renew(session, value, now);
-    // `store` also updates the count of present users, and the time at which this user is due.
     session_store::<O>().store(&user, sessions, was_present, now);
     match (farewell, O::JOINED) {
         // The user is back before `#[left]` has run. Cancel that call and skip `#[joined]`, so that
@@ -182,7 +172,6 @@ fn farewell<O: Object>(user: Address) -> Result<()> {
         return Ok(());
     }
     if sessions.farewell.take().is_some() {
-        // The argument `false` tells the store that the user was absent before this change too.
         session_store::<O>().store(&user, sessions, false, now());
     }
     O::LEFT.map_or(Ok(()), |left| left(user).map(drop))

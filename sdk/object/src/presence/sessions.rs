@@ -1,9 +1,5 @@
-//! Stores the sessions of users in an object's key-value state, for the `Presence` field that
-//! tracks who is online.
-//!
-//! A *session* is one connection of a user, with a lease that the client renews. A user with an
-//! open session is *present*. When the last session ends, a call of the program's `#[left]` method
-//! is scheduled. The *sweep* is the scheduled call that expires leases and forgets absent users.
+//! Stores the sessions of users in an object's state, in the layout that [`presence`](super)
+//! describes.
 
 use crate::data::Address;
 use crate::host;
@@ -32,7 +28,6 @@ const SESSIONS: u8 = b's';
 const RESERVE: u8 = b'r';
 const DUE: u8 = b'd';
 
-/// An open session.
 #[derive(crate::Data)]
 struct Session {
     id: u64,
@@ -104,7 +99,6 @@ impl Sessions {
 pub(super) struct SessionStore(pub(super) &'static str);
 
 impl SessionStore {
-    /// Returns the number of users who are present.
     pub(super) fn len(self) -> u32 {
         read(&key(self.0, &[])).unwrap_or(0)
     }
@@ -146,7 +140,6 @@ impl SessionStore {
     /// Returns the earliest time at which the sweep is due, and the user that it is due for.
     pub(super) fn first_due(self) -> Option<(u64, Address)> {
         let prefix = key(self.0, &[DUE]);
-        // Read the first entry with this prefix. Its key has the form that `due_key` builds.
         let (found, _) = host::next(&prefix, &prefix)?;
         Some((
             u64::from_be_bytes(*found[prefix.len()..].first_chunk()?),
@@ -154,7 +147,6 @@ impl SessionStore {
         ))
     }
 
-    /// Returns the key of the user's entry with the tag byte `kind`.
     pub(super) fn key(self, kind: u8, user: &Address) -> Vec<u8> {
         key(self.0, &[&[kind], &user.0[..]].concat())
     }

@@ -1,8 +1,8 @@
 //! The types that table methods accept in place of a key: references, `&str`, the leading parts of
 //! a tuple, and ranges of these.
 //!
-//! A key has two encodings here. It is first written as CBOR. `order::encode` then converts the
-//! CBOR into the *ordered encoding*, whose bytes sort like the keys and which tables store.
+//! A key has two encodings here. It is first written as CBOR. [`order::encode`] then converts the
+//! CBOR into the ordered encoding, whose bytes sort like the keys and which tables store.
 //!
 //! The type parameter `How` exists only to keep the trait implementations from overlapping. The
 //! compiler infers it.
@@ -61,14 +61,12 @@ pub(super) fn buffer() -> Writer {
     Writer(Vec::with_capacity(96))
 }
 
-/// Returns the CBOR of `key`.
 pub(super) fn cbor_of<K, How>(key: &impl AsKey<K, How>) -> Vec<u8> {
     let mut cbor = buffer();
     key.write_key(&mut cbor);
     cbor.0
 }
 
-/// Returns `prefix` in the ordered encoding.
 pub(super) fn bytes_of<K, How>(prefix: &impl KeyPrefix<K, How>) -> Vec<u8> {
     let mut bytes = buffer();
     prefix.write_prefix(&mut bytes);

@@ -1,6 +1,5 @@
-//! Lays a table out as key-value *entries* in the object's state, for the collections `Table` and
-//! `Map`. As in a database, a table has rows with unique keys, and can have secondary indexes. Keys
-//! use the order-preserving encoding of [`order`].
+//! Lays a table out as key-value entries in the object's state, for the collections `Table` and
+//! `Map`. Keys use the order-preserving encoding of [`order`].
 //!
 //! Each entry's key begins with the name of the table's field and the byte `00`. The parts in the
 //! left column follow, concatenated:
@@ -35,7 +34,7 @@ use crate::state::{self, KEY_BYTES_MAX, VALUE_BYTES_MAX, expect_decoded};
 pub(super) struct Layout(pub(super) &'static str);
 
 /// The location of one row: its table and the key of its entry. The row need not exist.
-pub(super) struct Slot {
+pub(super) struct Location {
     pub(super) table: Layout,
     pub(super) entry: Vec<u8>,
 }
@@ -55,18 +54,18 @@ impl Layout {
         prefix
     }
 
-    /// Returns the slot of the row whose key has the type `of` and the encoding `cbor`.
-    pub(super) fn slot(self, of: &Type, cbor: &[u8]) -> Slot {
-        self.slot_with(|entry| order::encode(of, cbor, entry))
+    /// Returns the location of the row whose key has the type `of` and the encoding `cbor`.
+    pub(super) fn locate(self, of: &Type, cbor: &[u8]) -> Location {
+        self.locate_with(|entry| order::encode(of, cbor, entry))
     }
 
-    /// Returns the slot of the row whose key `write_key` appends, in the order-preserving encoding.
-    pub(super) fn slot_with(self, write_key: impl FnOnce(&mut Writer)) -> Slot {
+    /// Returns the location of the row whose key `write_key` appends, in the order-preserving
+    /// encoding.
+    pub(super) fn locate_with(self, write_key: impl FnOnce(&mut Writer)) -> Location {
         let mut entry = self.prefix(None);
         write_key(&mut entry);
-        // `END` is the trailing `00`.
         entry.put(&[END]);
-        Slot { table: self, entry: entry.0 }
+        Location { table: self, entry: entry.0 }
     }
 
     /// Returns the number of rows, and the highest auto-incremented key so far.
@@ -80,13 +79,11 @@ impl Layout {
         if counters == (0, 0) { host::remove(&key) } else { state::write(&key, &counters) }
     }
 
-    /// Adjusts the number of rows by `change`.
     pub(super) fn adjust_len(self, change: i32) {
         let (len, highest) = self.counters();
         self.set_counters((len.saturating_add_signed(change), highest));
     }
 
-    /// Fails with `too_long` if `entry`, the full key of an entry, exceeds the size limit.
     pub(super) fn check_length(self, entry: &[u8]) -> Result<()> {
         if entry.len() <= KEY_BYTES_MAX {
             Ok(())
@@ -95,7 +92,6 @@ impl Layout {
         }
     }
 
-    /// Fails with `too_long` if an encoded row exceeds the size limit.
     pub(super) fn check_row(self, row: &[u8]) -> Result<()> {
         if row.len() <= VALUE_BYTES_MAX {
             Ok(())
@@ -104,7 +100,6 @@ impl Layout {
         }
     }
 
-    /// Builds the error for an oversized key or row. `what` precedes the table's name in the text.
     #[inline(never)]
     fn too_long(self, what: &str, bytes: &[u8], max: usize) -> Refusal {
         Refusal::new(
@@ -113,7 +108,6 @@ impl Layout {
         )
     }
 
-    /// Builds the error for a violation of a unique index.
     #[inline(never)]
     fn duplicate(self, Index { name, fields, .. }: &Index) -> Refusal {
         let (table, fields) = (self.0, fields.join(", "));
@@ -124,7 +118,7 @@ impl Layout {
     }
 }
 
-impl Slot {
+impl Location {
     /// Returns the row's key, in the encoding of [`order`].
     pub(super) fn key(&self) -> &[u8] {
         &self.entry[self.table.0.len() + 1..self.entry.len() - 1]

@@ -5,7 +5,7 @@ use core::marker::PhantomData;
 use core::ops::Bound;
 
 use super::key::{Borrowed, KeyPrefix, KeyRange, Parts};
-use super::layout::{Layout, Slot, or_panic};
+use super::layout::{Layout, Location, or_panic};
 use super::order::is_ordered;
 use super::query::Query;
 use super::scan::Scan;
@@ -34,33 +34,31 @@ impl<K: Data, V: Data> Map<K, V> {
 
     /// Returns the value under this key.
     pub fn get(&self, key: &K) -> Option<V> {
-        self.slot(key).get()
+        self.locate(key).get()
     }
 
     /// Returns whether there is a value under this key.
     pub fn contains(&self, key: &K) -> bool {
-        self.slot(key).read().is_some()
+        self.locate(key).read().is_some()
     }
 
     /// Adds the value, or replaces the existing value under this key. Panics if the key is too
     /// long.
     #[track_caller]
     pub fn insert(&mut self, key: &K, value: &V) {
-        let slot = self.slot(key);
-        // `slot.entry` is the full key under which the object's state stores the value.
-        or_panic(self.layout.check_length(&slot.entry));
-        if slot.read().is_none() {
+        let location = self.locate(key);
+        or_panic(self.layout.check_length(&location.entry));
+        if location.read().is_none() {
             self.layout.adjust_len(1);
         }
-        state::write(&slot.entry, value);
+        state::write(&location.entry, value);
     }
 
     /// Removes the value, if there is one.
     pub fn remove(&mut self, key: &K) {
-        let slot = self.slot(key);
-        if slot.read().is_some() {
-            // This also decrements the stored count of keys.
-            slot.remove();
+        let location = self.locate(key);
+        if location.read().is_some() {
+            location.remove();
         }
     }
 
@@ -97,9 +95,8 @@ impl<K: Data, V: Data> Map<K, V> {
         self.iter().starts_with(start)
     }
 
-    /// Returns the location in the object's state at which the value for `key` belongs.
-    fn slot(&self, key: &K) -> Slot {
-        self.layout.slot(K::TYPE, &key.to_bytes())
+    fn locate(&self, key: &K) -> Location {
+        self.layout.locate(K::TYPE, &key.to_bytes())
     }
 }
 

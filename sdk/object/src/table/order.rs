@@ -78,7 +78,6 @@ pub const fn is_ordered(of: &Type) -> bool {
     }
 }
 
-/// Converts a key of the type `of` from CBOR to the ordered encoding, and appends it to `to`.
 pub(super) fn encode(of: &Type, cbor: &[u8], to: &mut Writer) {
     // A native unit test cannot count instructions, so it is charged an estimate of the fuel.
     #[cfg(not(target_arch = "wasm32"))]
@@ -99,7 +98,6 @@ fn encode_value(of: &Type, from: &mut Reader, to: &mut Writer) -> Done {
     }
 }
 
-/// Encodes a byte array, a collection, a tuple, a struct, an enum or the content of a `Some`.
 #[inline(never)]
 fn encode_composite(of: &Type, from: &mut Reader, to: &mut Writer) -> Done {
     match *of {
@@ -124,8 +122,7 @@ fn encode_tuple(parts: &[&Type], from: &mut Reader, to: &mut Writer) -> Done {
     encode_sequence(from, to, |place, from, to| encode_value(parts[place], from, to))
 }
 
-/// Encodes a CBOR array as `SEQUENCE`, its items, and `END`. `part` encodes one item, given its
-/// index.
+/// `part` encodes one item, given its index.
 #[inline(never)]
 fn encode_sequence(
     from: &mut Reader,
@@ -138,8 +135,6 @@ fn encode_sequence(
     Ok(())
 }
 
-/// Encodes a value of an enum with the variants `cases`: `VARIANT`, the variant's number as an
-/// integer, its fields, and `END`.
 #[inline(never)]
 fn encode_variant(cases: &[Case], from: &mut Reader, to: &mut Writer) -> Done {
     let (number, _) = from.variant()?;
@@ -155,7 +150,6 @@ fn encode_variant(cases: &[Case], from: &mut Reader, to: &mut Writer) -> Done {
     Ok(())
 }
 
-/// Encodes null, `false` or `true` as `01`, `02` or `03`.
 #[inline(never)]
 fn encode_simple(from: &mut Reader, to: &mut Writer) -> Done {
     let [first] = from.chunk()?;
@@ -197,8 +191,7 @@ fn encode_bytes(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
 }
 
 /// Encodes a `u128` or `i128` outside CBOR's integer range, which arrives as 16 big-endian bytes.
-/// `name` is the type's name. The first byte sorts the number below or above all integers within
-/// that range.
+/// The first byte sorts the number below or above all integers within that range.
 #[inline(never)]
 fn encode_wide(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
     let bytes = from.string(cbor::BYTES)?;
@@ -234,7 +227,6 @@ fn encode_escaped(first: u8, major: u8, from: &mut Reader, to: &mut Writer) -> D
     Ok(())
 }
 
-/// Reads a key in the ordered encoding, and appends its CBOR to `to`.
 pub(super) fn decode(from: &mut Reader, to: &mut Writer) -> Done {
     match from.chunk::<1>()?[0] {
         first @ (SEQUENCE | VARIANT) => decode_parts(first, from, to),
@@ -259,15 +251,12 @@ fn decode_scalar(first: u8, from: &mut Reader, to: &mut Writer) -> Done {
     copy_integer_bytes(short, mask, from, to)
 }
 
-/// Decodes an address, a byte array or a 16-byte integer into a CBOR byte string. `first` is the
-/// value's first byte, which has already been read.
 #[inline(never)]
 fn decode_fixed(first: u8, from: &mut Reader, to: &mut Writer) -> Done {
     let len = if first == FIXED { from.chunk::<1>()?[0] } else { 16 };
     from.take(len.into()).map(|bytes| to.string(cbor::BYTES, bytes))
 }
 
-/// Unescapes a string up to its `END`, and writes it with the CBOR major type `major`.
 #[inline(never)]
 fn decode_escaped(major: u8, from: &mut Reader, to: &mut Writer) -> Done {
     let mut bytes = Writer(Vec::with_capacity(from.0.len()));

@@ -1,5 +1,5 @@
 //! Splits the result of a query over a table into pages, so that a getter can return a long result
-//! over several calls. A *cursor* is an opaque byte string that marks a position in the result.
+//! over several calls. A cursor is an opaque byte string that marks a position in the result.
 
 use super::scan::{Found, Scan};
 use crate::cbor::Writer;
@@ -67,7 +67,6 @@ pub(super) fn collect<T: Data>(
     mut select: impl FnMut(&Found) -> Option<T>,
 ) -> Page<T> {
     let mut cursor = Writer(range.after.unwrap_or_default());
-    // Restrict the scan to the rows after `cursor`, up to and including `until`.
     scan.resume(&cursor.0, range.until.as_deref());
     // Stop once half of the remaining fuel is used, so that the caller can still encode the answer.
     // The other half suffices for that, because this loop has already encoded the same items once,

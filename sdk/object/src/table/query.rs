@@ -1,9 +1,7 @@
 //! Defines `Query`, with which a program iterates over a range of a table, a map or an index, in
 //! either direction.
 //!
-//! A query adds types to a `Scan`, which works on encoded keys whose bytes sort like the keys
-//! themselves. In that encoding, strings and tuples end with the byte `END` (0), and `BEYOND` is
-//! the highest byte.
+//! A query adds types to a [`Scan`], which works on keys in the [ordered encoding](super::order).
 
 use core::marker::PhantomData;
 use core::ops::Bound::{self, Included};
@@ -143,7 +141,6 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         page::collect(self.scan, range, self.select)
     }
 
-    /// Restricts the query to the keys that begin with the encoded `prefix`.
     fn within(mut self, prefix: &[u8]) -> Self {
         self.scan.narrow(Included(prefix), Included(prefix));
         self
@@ -197,7 +194,6 @@ const fn is_string(of: &Type) -> bool {
     matches!(of, Type::Plain(name) if matches!(name.as_bytes(), b"string" | b"bytes"))
 }
 
-/// Returns whether the type is a text or bytes, or a tuple that ends with such a type.
 const fn ends_in_string(of: &Type) -> bool {
     if let Type::Tuple([.., last]) = of { ends_in_string(last) } else { is_string(of) }
 }

@@ -40,7 +40,6 @@ pub trait Row: Data {
     }
 }
 
-/// Returns the CBOR of the row's primary key.
 pub(super) fn primary(row: &impl Row) -> Vec<u8> {
     let mut cbor = buffer();
     row.write_primary(&mut cbor);
@@ -55,7 +54,6 @@ pub(super) fn indexed(row: &impl Row, place: usize) -> Vec<u8> {
     cbor.0
 }
 
-/// Returns the result of `indexed` for each of the table's indexes.
 pub(super) fn all_indexed<R: Row>(row: &R) -> Vec<Vec<u8>> {
     (0..R::KEYS.indexes.len()).map(|place| indexed(row, place)).collect()
 }

@@ -1,13 +1,12 @@
 //! [`Table`], a collection like a database table that a program can use as a field of its object.
 //!
-//! Each *row* is a struct that contains its own primary key. A key that is marked `#[key(auto)]` is
-//! *automatic*: the table assigns it, counting up from 1. `Layout` maps the table to key-value
-//! entries in the object's state, and a `Slot` is the location of one row there.
+//! Each row is a struct that contains its own primary key. The table assigns a key with
+//! `#[key(auto)]` automatically, counting up from 1.
 
 use core::marker::PhantomData;
 
 use super::key::{AsKey, KeyPrefix, KeyRange, cbor_of};
-use super::layout::{Layout, Slot, or_panic};
+use super::layout::{Layout, Location, or_panic};
 use super::query::Query;
 use super::row::{Row, all_indexed, indexed, primary};
 use super::scan::Scan;
@@ -61,12 +60,12 @@ impl<R: Row> Table<R> {
 
     /// Returns the row with this key.
     pub fn get<How>(&self, key: impl AsKey<R::Key, How>) -> Option<R> {
-        self.slot(&cbor_of(&key)).get()
+        self.locate(&cbor_of(&key)).get()
     }
 
     /// Returns whether a row has this key.
     pub fn contains<How>(&self, key: impl AsKey<R::Key, How>) -> bool {
-        self.slot(&cbor_of(&key)).read().is_some()
+        self.locate(&cbor_of(&key)).read().is_some()
     }
 
     /// Adds the row, or replaces the row with the same key, and returns the key. An automatic key
@@ -92,7 +91,6 @@ impl<R: Row> Table<R> {
     pub fn insert_with_key(&mut self, row: R) -> R::Key {
         let key = or_panic(self.put(&row, true));
         if let (true, Ok(number)) = (R::KEYS.is_auto, u64::from_bytes(&key.to_bytes())) {
-            // The counters are the number of rows, and the highest automatic key so far.
             let (len, highest) = self.layout.counters();
             self.layout.set_counters((len, highest.max(number)));
         }
@@ -125,12 +123,10 @@ impl<R: Row> Table<R> {
 
     /// Removes a row and returns it.
     pub fn remove<How>(&mut self, key: impl AsKey<R::Key, How>) -> Option<R> {
-        let slot = self.slot(&cbor_of(&key));
-        let row = slot.get()?;
-        // Remove the row from all indexes: it has its old indexed fields, and no new ones.
-        or_panic(slot.reindex(R::KEYS.indexes, &all_indexed(&row), &[]));
-        // This also decrements the stored count of rows.
-        slot.remove();
+        let location = self.locate(&cbor_of(&key));
+        let row = location.get()?;
+        or_panic(location.reindex(R::KEYS.indexes, &all_indexed(&row), &[]));
+        location.remove();
         Some(row)
     }
 
@@ -167,8 +163,8 @@ impl<R: Row> Table<R> {
         Query::new(Scan::new(self.layout, index), |found| Some(found.row()))
     }
 
-    fn slot(&self, key: &[u8]) -> Slot {
-        self.layout.slot(R::Key::TYPE, key)
+    fn locate(&self, key: &[u8]) -> Location {
+        self.layout.locate(R::Key::TYPE, key)
     }
 
     /// Assigns the next automatic key to a new row, stores the row, and returns the key.
@@ -181,15 +177,13 @@ impl<R: Row> Table<R> {
                         `insert_with_key`";
             return Err(refuse("has_key", self.layout, text));
         }
-        // The counters are the number of rows, and the highest automatic key so far. `set_number`
-        // fails if the key's type is too small for the next number.
         let (len, highest) = self.layout.counters();
         let number = highest.checked_add(1).filter(|number| row.set_number(*number).is_some());
         let number = number.ok_or_else(|| {
             refuse("table_full", self.layout, "has used all its keys: widen their type")
         })?;
         let key = primary(&row);
-        store(&self.slot(&key), &[], &row)?;
+        store(&self.locate(&key), &[], &row)?;
         self.layout.set_counters((len + 1, number));
         Ok(expect_decoded(Data::from_bytes(&key)))
     }
@@ -198,13 +192,13 @@ impl<R: Row> Table<R> {
     /// replaces the old row if `may_replace`, and otherwise fails with `duplicate`.
     fn put(&mut self, row: &R, may_replace: bool) -> Result<R::Key> {
         let key = primary(row);
-        let slot = self.slot(&key);
-        match slot.get::<R>() {
-            Some(old) if may_replace => store(&slot, &all_indexed(&old), row)?,
+        let location = self.locate(&key);
+        match location.get::<R>() {
+            Some(old) if may_replace => store(&location, &all_indexed(&old), row)?,
             Some(_) => {
                 return Err(refuse("duplicate", self.layout, "already has a row with this key"));
             }
-            None => store(&slot, &[], row).map(|()| self.layout.adjust_len(1))?,
+            None => store(&location, &[], row).map(|()| self.layout.adjust_len(1))?,
         }
         Ok(expect_decoded(Data::from_bytes(&key)))
     }
@@ -216,9 +210,8 @@ impl<R: Row> Table<R> {
         key: &[u8],
         change: impl FnOnce(&mut R) -> Result<T>,
     ) -> Result<Option<T>> {
-        let slot = self.slot(key);
-        let Some(mut row) = slot.get() else { return Ok(None) };
-        // Remember the row's fields for each index, so that `store` can move its index entries.
+        let location = self.locate(key);
+        let Some(mut row) = location.get() else { return Ok(None) };
         let old = all_indexed(&row);
         let answer = change(&mut row)?;
         if primary(&row) != key {
@@ -228,26 +221,23 @@ impl<R: Row> Table<R> {
                 "cannot change a row's key: remove the row and insert it again",
             ));
         }
-        store(&slot, &old, &row).map(|()| Some(answer))
+        store(&location, &old, &row).map(|()| Some(answer))
     }
 }
 
 /// Writes a row and updates its indexes. `old` has the encoded fields of each index before the
 /// change, and is empty for a new row.
-fn store<R: Row>(slot: &Slot, old: &[Vec<u8>], row: &R) -> Result<()> {
-    // Refuse a key or a row that is too long, before anything is written.
-    slot.table.check_length(&slot.entry)?;
+fn store<R: Row>(location: &Location, old: &[Vec<u8>], row: &R) -> Result<()> {
+    location.table.check_length(&location.entry)?;
     let bytes = row.to_bytes();
-    slot.table.check_row(&bytes)?;
+    location.table.check_row(&bytes)?;
     if !R::KEYS.indexes.is_empty() {
-        // This fails without any change if an index key is too long or violates a unique index.
-        slot.reindex(R::KEYS.indexes, old, &all_indexed(row))?;
+        location.reindex(R::KEYS.indexes, old, &all_indexed(row))?;
     }
-    host::write(&slot.entry, &bytes);
+    host::write(&location.entry, &bytes);
     Ok(())
 }
 
-/// Builds an error whose text begins with the table's name.
 #[inline(never)]
 fn refuse(kind: &str, Layout(name): Layout, text: &str) -> Refusal {
     Refusal::new(kind, format!("`{name}` {text}"))
@@ -260,8 +250,6 @@ impl<R: Row> Stored for Table<R> {
         Table { layout: Layout(name), of: PhantomData }
     }
 
-    /// Adds a batch of existing rows to an index that an upgrade of the program has introduced.
-    /// `prefix` is the start of the index's keys. Returns `None` if this table has no such index.
     fn fill_index(name: &'static str, prefix: &[u8], cursor: &[u8]) -> Option<Filled> {
         let place = R::KEYS
             .indexes
@@ -277,12 +265,11 @@ impl<R: Row> Stored for Table<R> {
 /// It stops after using a quarter of the call's fuel. A program never frees memory during a call,
 /// so with large rows a longer run would exhaust the memory.
 fn fill<R: Row>(table: Layout, place: usize, cursor: &[u8]) -> Filled {
-    // Scan the rows themselves instead of an index, from `cursor` to the end of the table.
     let (mut scan, reserve) = (Scan::new(table, None), host::fuel() / 4 * 3);
     scan.resume(cursor, None);
     while let Some(found) = scan.next() {
         // Add the row to this one index, in which it has no old entry (`&[]`).
-        found.slot.reindex(
+        found.location.reindex(
             &R::KEYS.indexes[place..=place],
             &[],
             &[indexed(&found.row::<R>(), place)],

@@ -1,17 +1,13 @@
-//! Iterates over a range of a table's rows, or of one of its indexes. `Query` is the typed
-//! interface that programs use on top of this.
+//! Iterates over a range of a table's rows, or of one of its indexes.
 //!
-//! A table is stored as sorted key-value *entries* at the *host*, the node that runs the program.
-//! There is an entry for each row, whose value is the row. An index has an entry for each row in
-//! it, whose value is the row's primary key.
+//! The [layout](super::layout) describes the entries that a scan reads.
 //!
 //! An entry's key consists of a prefix that names the table and the index, the encoded key, and a
-//! zero byte. The middle part alone is the entry's *cursor*, from which a later scan can resume. No
-//! encoded value begins with the byte `BEYOND`, which sorts last.
+//! zero byte. The middle part alone is the entry's cursor, from which a later scan can resume.
 
 use core::ops::Bound;
 
-use super::layout::{INDEX_WRITES, Layout, Slot, decode};
+use super::layout::{INDEX_WRITES, Layout, Location, decode};
 use super::order::BEYOND;
 use crate::data::{Data, Malformed};
 use crate::description::Index;
@@ -39,22 +35,21 @@ pub(super) struct Scan {
 
 /// A row that a query has found. In an index, the row itself has not been read yet.
 pub struct Found {
-    /// The location of the row's entry.
-    pub(super) slot: Slot,
+    pub(super) location: Location,
     /// The encoded row, or `None` if the row was found through an index.
     bytes: Option<Vec<u8>>,
 }
 
 impl Found {
     pub(super) fn key<K: Data>(&self) -> K {
-        decode(self.slot.key())
+        decode(self.location.key())
     }
 
-    /// Decodes the row. If it was found through an index, reads it from the host first.
+    /// Decodes the row, after reading it if it was found through an index.
     pub(super) fn row<T: Data>(&self) -> T {
         expect_decoded(match &self.bytes {
             Some(bytes) => T::from_bytes(bytes),
-            None => self.slot.get().ok_or(Malformed),
+            None => self.location.get().ok_or(Malformed),
         })
     }
 }
@@ -138,12 +133,15 @@ impl Scan {
             let value = self.advance(is_down)?;
             let Some(visited) = &mut self.visited else {
                 let entry = if is_down { &self.high } else { &self.low }.clone();
-                return Some(Found { slot: Slot { table: self.table, entry }, bytes: Some(value) });
+                return Some(Found {
+                    location: Location { table: self.table, entry },
+                    bytes: Some(value),
+                });
             };
             // An index entry's value is the row's primary key, from which we locate the row.
-            let slot = self.table.slot_with(|entry| entry.put(&value));
+            let location = self.table.locate_with(|entry| entry.put(&value));
             if visited.insert(value) {
-                return Some(Found { slot, bytes: None });
+                return Some(Found { location, bytes: None });
             }
         }
     }
@@ -181,7 +179,6 @@ struct Visited {
 }
 
 impl Visited {
-    /// Records `key` as visited, and returns whether it is new.
     fn insert(&mut self, key: Vec<u8>) -> bool {
         if self.writes != INDEX_WRITES.get() {
             return self.insert_sorted(key);
@@ -190,7 +187,7 @@ impl Visited {
         true
     }
 
-    /// Moves any unsorted keys into `keys`, and then inserts `key`. Returns whether `key` is new.
+    /// Moves any unsorted keys into `keys`, and then inserts `key`.
     #[inline(never)]
     fn insert_sorted(&mut self, key: Vec<u8>) -> bool {
         let mut insert = |key| {

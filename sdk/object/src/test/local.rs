@@ -2,8 +2,8 @@
 //! Each `Local` owns a shard in memory, which also holds any other objects that the test or the
 //! object adds.
 //!
-//! A call can fail in two ways. The program can return an error, a *refusal*, which is passed on to
-//! the test. Or the call is *aborted*, because the program panics or breaks a rule of the network.
+//! A call can fail in two ways. The program can return an error, a refusal, which is passed on to
+//! the test. Or the call is aborted, because the program panics or breaks a rule of the network.
 //! Methods such as `by` and `get` then panic, while their `try_` variants return an error.
 //!
 //! `machine` stands in for the node. `machine::run` runs a closure as one operation or query with a

@@ -1,11 +1,11 @@
 //! Delivers the messages between the objects of a unit test, and their replies.
 //!
-//! A *message* is a payment or an asynchronous call from one object to another. It is delivered in
-//! two steps. First it runs at the recipient, and the outcome becomes its *reply*. Then the reply
+//! A message is a payment or an asynchronous call from one object to another. It is delivered in
+//! two steps. First it runs at the recipient, and the outcome becomes its reply. Then the reply
 //! runs at the sender, in the `#[reply]` method that the sender has named with `then`, if any.
-//! Until both steps are done, the sender stores the message as *pending*.
+//! Until both steps are done, the sender stores the message as pending.
 //!
-//! Messages and replies travel as on the network: a *cut* brings all that has been sent to the
+//! Messages and replies travel as on the network: a cut brings all that has been sent to the
 //! objects' queues, where scheduled calls wait too. The network lets objects take turns in any
 //! order, whereas a test always runs the oldest call of all queues. A test of the ledger compares
 //! the two on random programs.

@@ -123,12 +123,10 @@ fn read_proof(mut bytes: &[u8]) -> Option<(G1Affine, G2Affine, G1Affine)> {
     bytes.is_empty().then_some(points)
 }
 
-/// Consumes a point of G1 from the start of `bytes`, and validates it.
 fn g1(bytes: &mut &[u8]) -> Option<G1Affine> {
     point(coordinate(bytes)?, coordinate(bytes)?)
 }
 
-/// Consumes a point of G2 from the start of `bytes`, and validates it.
 fn g2(bytes: &mut &[u8]) -> Option<G2Affine> {
     let mut pair = || Some(Fq2::new(coordinate(bytes)?, coordinate(bytes)?));
     point(pair()?, pair()?)

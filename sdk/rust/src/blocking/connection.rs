@@ -1,5 +1,4 @@
-//! A connection to a network, for applications that do not use `async`. Each method forwards to the
-//! asynchronous connection, and blocks until the result is ready.
+//! A connection to a network, for applications that do not use `async`.
 
 use super::runtime::block_on;
 use crate::{Address, Builder, Data, Digest, Gas, Network, Prefix, RequestId, Result, Signer};

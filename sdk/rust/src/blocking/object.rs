@@ -1,5 +1,5 @@
-//! The client of a shared object, for applications that do not use `async`. Each method forwards to
-//! the asynchronous client, and blocks until the result is ready. Streams become iterators.
+//! The client of a shared object, for applications that do not use `async`. Streams become
+//! iterators.
 
 use super::connection::Connection;
 use super::runtime::block_on;

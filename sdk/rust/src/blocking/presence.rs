@@ -1,6 +1,5 @@
-//! Presence, with which an object tracks who is online, for applications that do not use `async`. A
-//! user who joins gets a *session*, which expires unless it is renewed. The library's background
-//! thread renews it.
+//! Presence, with which an object tracks who is online, for applications that do not use `async`.
+//! The library's background thread renews the sessions.
 
 use super::object::SharedObject;
 use super::runtime::block_on;

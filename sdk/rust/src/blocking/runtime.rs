@@ -26,7 +26,6 @@ pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     }
 }
 
-/// A waker that unparks the thread that waits in `block_on`.
 struct Unpark(Thread);
 
 impl Wake for Unpark {

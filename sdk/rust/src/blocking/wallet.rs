@@ -1,5 +1,4 @@
 //! The wallet, and a connection's functions for payments, for applications that do not use `async`.
-//! Each method forwards to its asynchronous counterpart, and blocks until the result is ready.
 
 use super::connection::Connection;
 use super::object::Iter;

@@ -28,7 +28,6 @@ impl From<Error> for Setback {
     }
 }
 
-/// The attempts of one request.
 pub(crate) struct Attempts<'a> {
     connection: &'a Connection,
     deadline: Instant,
@@ -57,21 +56,22 @@ impl Attempts<'_> {
         &mut self,
         attempt: impl Future<Output = Result<T, Setback>>,
     ) -> Result<Option<T>> {
-        let (connection, deadline, turn) = (self.connection, self.deadline, self.connection.turn());
+        let (connection, deadline, generation) =
+            (self.connection, self.deadline, self.connection.generation());
         let attempt_and_pause = async {
             match attempt.await {
                 Ok(value) => return Ok(Ok(Some(value))),
                 Err(Setback::Claim(error)) if self.needs_second_opinion => {
                     (self.needs_second_opinion, self.last_error) = (false, Some(error));
-                    connection.fail_over(turn);
+                    connection.fail_over(generation);
                 }
                 Err(Setback::Claim(error) | Setback::End(error)) => return Ok(Err(error)),
                 Err(Setback::Retry(error)) => {
                     if self.since.elapsed() >= STALL_MAX {
                         self.since = Instant::now();
-                        connection.fail_over(turn);
+                        connection.fail_over(generation);
                     }
-                    self.retry.after(connection, turn, self.last_error.insert(error)).await;
+                    self.retry.after(connection, generation, self.last_error.insert(error)).await;
                 }
             }
             Ok(Ok(None))

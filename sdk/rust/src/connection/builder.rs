@@ -91,8 +91,6 @@ impl<C: From<Connection>> Builder<C> {
         Ok(Connection {
             inner: Arc::new(inner),
             timeout: None,
-            // At first no signer logs in (`reader`), new objects need not be `near` any address,
-            // and the called object is the `payer` of gas.
             reader: None,
             near: None,
             payer: Default::default(),
@@ -101,8 +99,7 @@ impl<C: From<Connection>> Builder<C> {
     }
 }
 
-/// Parses an endpoint's URL. The error names the endpoint by its position, `place`, because the URL
-/// may hold a secret.
+/// The error names the endpoint by its position, `place`, because the URL may hold a secret.
 fn parse_endpoint(text: &str, place: usize) -> Result<EndpointUrl> {
     text.parse().map_err(|why| Error::new("invalid_value", format!("endpoint {place}: {why}")))
 }

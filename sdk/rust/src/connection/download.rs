@@ -1,5 +1,5 @@
-//! Downloads a genesis file in parts, when it is too large for one JSON-RPC reply. The client's
-//! connection keeps the parts, so that it can resume after a lost socket or a timeout.
+//! Downloads a genesis file in parts, when it is too large for one JSON-RPC reply. The connection
+//! keeps the parts, so that it can resume after a lost socket or a timeout.
 
 use crate::error::{hex_field, unreadable};
 use crate::{Digest, Result};

@@ -1,10 +1,6 @@
 //! JSON-RPC calls that fail fast, for interactive tools such as `smt-node wallet`. They try each of
 //! the connection's endpoints once, and then report the failure instead of retrying until a
-//! deadline. In this file, a *round* is one such pass over the endpoints.
-//!
-//! The connection's *link* is its socket to the current endpoint, and `link()` opens one if
-//! necessary. Its *turn* counts its failovers. `fail_over(turn)` and `drop_link(turn)` move on to
-//! the next endpoint, unless another caller has done so since that turn.
+//! deadline. A round is one such pass over the endpoints.
 
 use super::{Connection, FAILOVER_KINDS};
 use crate::error::bad_reply;
@@ -59,27 +55,27 @@ impl Connection {
     pub async fn prefer(&self, is_wanted: impl Fn(&Value) -> bool) -> Result<usize> {
         let mut seen = BTreeSet::new();
         loop {
-            let (turn, link) = (self.turn(), self.link().await?);
-            if is_wanted(&link.info) {
+            let (generation, endpoint) = (self.generation(), self.endpoint().await?);
+            if is_wanted(&endpoint.info) {
                 return Ok(0);
             }
-            if !seen.insert(link.index) {
+            if !seen.insert(endpoint.index) {
                 return Ok(self.endpoint_count() - seen.len());
             }
-            self.fail_over(turn);
+            self.fail_over(generation);
         }
     }
 
     /// Returns the position of the endpoint in use among those that the connection was made with.
     /// Connects if necessary.
     pub async fn endpoint_index(&self) -> Result<usize> {
-        Ok(self.link().await?.index)
+        Ok(self.endpoint().await?.index)
     }
 
     /// Fails over to the next endpoint, if there is another one. Call this when an endpoint's
     /// answer turns out to be unusable.
     pub fn leave_endpoint(&self) {
-        self.fail_over(self.turn());
+        self.fail_over(self.generation());
     }
 
     /// Runs `attempt` at most once for each endpoint, until it succeeds or fails with an error that
@@ -93,12 +89,12 @@ impl Connection {
         let (mut left, mut spare) = (self.endpoint_count(), 2 * SWITCHES_MAX);
         loop {
             left -= 1;
-            let turn = self.turn();
+            let generation = self.generation();
             let result = if left == 0 {
                 within_rate_limit(&attempt).await
             } else {
                 // Connecting tries every endpoint already, so its failure ends the round.
-                self.link().await?;
+                self.endpoint().await?;
                 attempt().await
             };
             match result {
@@ -106,7 +102,9 @@ impl Connection {
                     (left, spare) = (self.endpoint_count(), spare - 1);
                 }
                 last if left == 0 => return last,
-                Err(error) if error.retryable || error.is(FAILOVER_KINDS) => self.drop_link(turn),
+                Err(error) if error.retryable || error.is(FAILOVER_KINDS) => {
+                    self.drop_endpoint(generation)
+                }
                 definite => return definite,
             }
         }

@@ -29,7 +29,6 @@ const SUBMISSION_MIN: usize = 16;
 /// An endpoint is left once it has made us sign this many times without a receipt.
 const SIGNINGS_IN_VAIN_MAX: usize = 3;
 
-/// One request, and what is known about it.
 pub(super) struct Request {
     /// The payment to sign, apart from its seq.
     pub(super) terms: smt_types::Payment,
@@ -65,7 +64,6 @@ impl Request {
     }
 }
 
-/// Settles a list of one payer's requests.
 pub(super) struct Sender<'a> {
     connection: &'a Connection,
     network: &'a Network,

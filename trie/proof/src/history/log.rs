@@ -1,8 +1,7 @@
-//! Storage for all nodes of a history's Merkle tree, from which proofs are built.
+//! Storage for all nodes of a [history](super)'s Merkle tree, from which proofs are built.
 //!
-//! A history is an append-only binary tree with one entry per epoch. A node at height h is
-//! *complete* once all 2^h entries below it have been appended. Only complete nodes are stored, and
-//! all other hashes are computed from them.
+//! A node at height h is *complete* once all 2^h entries below it have been appended. Only complete
+//! nodes are stored, and all other hashes are computed from them.
 
 use alloc::vec::Vec;
 
@@ -45,7 +44,6 @@ pub struct MissingNode {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HistoryLog {
     history: History,
-    /// Nodes by height, then by index.
     levels: Vec<Vec<Hash>>,
 }
 
@@ -102,7 +100,7 @@ pub(super) fn range_hash<N: HistoryNodes + ?Sized>(
     start: u64,
     len: u64,
 ) -> Result<Hash, MissingNode> {
-    // Each bit that is set in `len` stands for one complete subtree, whose root is called a peak.
+    // Each bit that is set in `len` stands for one complete subtree.
     let mut peaks = Vec::new();
     let mut from = start;
     for height in (0..64u8).rev().filter(|height| len >> height & 1 == 1) {

@@ -1,11 +1,4 @@
-//! Builds, encodes and verifies proofs about a *history*, an append-only Merkle tree in the shape
-//! of RFC 6962. The header of `history.rs` specifies the format.
-//!
-//! An *inclusion* proof shows that an entry is in a history. A *consistency* proof shows that a
-//! newer history begins with an older one.
-//!
-//! An encoded proof consists of two numbers and a list of hashes. For inclusion, the numbers are
-//! the entry's index and the history's size. For consistency, they are the old and the new size.
+//! Builds, encodes and verifies the proofs that [`history`](super) specifies.
 
 use alloc::vec::Vec;
 
@@ -93,18 +86,14 @@ pub enum HistoryError {
 pub struct InclusionProof {
     index: u64,
     size: u64,
-    /// The sibling hashes from the leaf up to the root, one for each item of [`inclusion_path`].
     hashes: Vec<Hash>,
 }
 
 /// A proof that a history begins with an older one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsistencyProof {
-    /// The size of the older history.
     old: u64,
-    /// The size of the newer history.
     new: u64,
-    /// The hashes from the leaves up to the root. [`ConsistencyPath::hashes`] gives their number.
     hashes: Vec<Hash>,
 }
 
@@ -333,8 +322,6 @@ impl Sibling {
         range_hash(nodes, self.start, self.len)
     }
 
-    /// Computes the parent of this sibling, whose hash is `hash`, and of the subtree on the path,
-    /// whose hash is `below`.
     fn join(&self, below: &Hash, hash: &Hash) -> Hash {
         if self.is_left { node_hash(hash, below) } else { node_hash(below, hash) }
     }
@@ -364,8 +351,6 @@ impl Range {
     }
 }
 
-/// Lists the siblings on the path from the root to the entry `index` in a history of `size`
-/// entries. `index` must be below `size`.
 fn inclusion_path(index: u64, size: u64) -> Vec<Sibling> {
     let mut range = Range { start: 0, len: size };
     let mut siblings = Vec::new();
@@ -375,7 +360,6 @@ fn inclusion_path(index: u64, size: u64) -> Vec<Sibling> {
     siblings
 }
 
-/// The subtrees whose hashes make up a consistency proof.
 struct ConsistencyPath {
     /// The siblings on the path from the root to `base`.
     siblings: Vec<Sibling>,
@@ -385,10 +369,8 @@ struct ConsistencyPath {
 }
 
 impl ConsistencyPath {
-    /// Computes the path for the sizes `old` and `new`, where `old <= new`.
     fn new(old: u64, new: u64) -> Self {
         let mut siblings = Vec::new();
-        // An empty old history needs no hashes.
         let Some(last) = old.checked_sub(1) else {
             return Self { siblings, base: None };
         };
@@ -402,13 +384,11 @@ impl ConsistencyPath {
         Self { siblings, base }
     }
 
-    /// Returns the number of hashes in the proof.
     fn hashes(&self) -> usize {
         self.siblings.len().saturating_add(usize::from(self.base.is_some()))
     }
 }
 
-/// Encodes either kind of proof: its two leading numbers, and then its hashes.
 fn encode(first: u64, size: u64, hashes: &[Hash]) -> Vec<u8> {
     let mut bytes = Vec::new();
     bytes.extend_from_slice(&first.to_le_bytes());
@@ -417,7 +397,6 @@ fn encode(first: u64, size: u64, hashes: &[Hash]) -> Vec<u8> {
     bytes
 }
 
-/// Reads the two leading numbers of an encoded proof, and returns them with the remaining bytes.
 fn read_numbers(bytes: &[u8]) -> Result<(u64, u64, &[u8]), HistoryDecodeError> {
     let too_short = HistoryDecodeError::TooShort { got: bytes.len() };
     let (first, rest) = bytes.split_first_chunk().ok_or(too_short)?;
@@ -425,8 +404,6 @@ fn read_numbers(bytes: &[u8]) -> Result<(u64, u64, &[u8]), HistoryDecodeError> {
     Ok((u64::from_le_bytes(*first), u64::from_le_bytes(*second), rest))
 }
 
-/// Reads exactly `count` hashes, which must take all of `rest`. `bytes` is the whole proof, and is
-/// used only to report its length in an error.
 fn read_hashes(bytes: &[u8], rest: &[u8], count: usize) -> Result<Vec<Hash>, HistoryDecodeError> {
     let (hashes, left) = rest.as_chunks::<32>();
     if hashes.len() != count || !left.is_empty() {
@@ -436,8 +413,6 @@ fn read_hashes(bytes: &[u8], rest: &[u8], count: usize) -> Result<Vec<Hash>, His
     Ok(hashes.to_vec())
 }
 
-/// Checks that the proof's two leading numbers (`got`) are those that the verifier asked about
-/// (`want`).
 fn check_numbers(got: (u64, u64), want: (u64, u64)) -> Result<(), HistoryError> {
     if got != want {
         let ((got_first, got_size), (want_first, want_size)) = (got, want);
@@ -446,7 +421,6 @@ fn check_numbers(got: (u64, u64), want: (u64, u64)) -> Result<(), HistoryError> 
     Ok(())
 }
 
-/// Checks that `got`, the hash that was computed from a proof, is the hash in `root`.
 fn check_hash(got: &Hash, root: &HistoryRoot) -> Result<(), HistoryError> {
     if *got != root.hash {
         return Err(HistoryError::HashMismatch { size: root.size, got: *got, want: root.hash });

@@ -77,24 +77,24 @@ fn chunks_are_few() {
     let trie = trie_of((0..3000).map(random_key), 0);
     let sizes: Vec<_> = chunks(&trie, 100).iter().map(|chunk| chunk.entries().len()).collect();
     assert_eq!(sizes.iter().sum::<usize>(), 3000);
-    // Random keys: a slot of more than 100 entries has three of more than 33 or so.
+    // Random keys: a position of more than 100 entries has three of more than 33 or so.
     assert!(sizes.len() < 100, "{sizes:?}");
-    let (slots, depth) = (chunks(&trie, 100), trie.root_depth());
+    let (parts, depth) = (chunks(&trie, 100), trie.root_depth());
     let whole = chunks(&trie, 3000).remove(0).verify(&trie.root()).unwrap();
-    assert_eq!((whole.slot(), whole.entries()), (depth, &entries(&trie)[..]));
-    for chunk in slots {
+    assert_eq!((whole.depth(), whole.entries()), (depth, &entries(&trie)[..]));
+    for chunk in parts {
         let verified = chunk.verify(&trie.root()).unwrap();
-        // 27 slots of 111 at depth 3.
-        assert!((3..=6).contains(&verified.slot()), "depth {}", verified.slot());
+        // 27 positions of 111 at depth 3.
+        assert!((3..=6).contains(&verified.depth()), "depth {}", verified.depth());
     }
 }
 
-/// A path anywhere: that of a key, moved by a trit, or of a slot's beginning.
+/// A path anywhere: that of a key, moved by a trit, or of a position's beginning.
 fn somewhere(seed: u32) -> KeyPath {
     let path = KeyPath::new(&random_key(seed));
     match seed % 3 {
         0 => path,
-        1 => path.head((seed / 3 % 9) as u8),
+        1 => path.prefix((seed / 3 % 9) as u8),
         _ => path.with_trit((seed / 3 % 5) as u8, (seed / 15 % 3) as u8),
     }
 }
@@ -105,8 +105,8 @@ fn the_chunk_at_a_path_is_all_of_a_span_around_it() {
         let keys: Vec<_> = trie.leaves().keys().map(|key| (KeyPath::new(key), *key)).collect();
         let own = keys.iter().step_by(7).map(|(path, _)| *path);
         for (position, path) in own.chain((0..60).map(somewhere)).enumerate() {
-            let (slot_min, entries_max) = ((position % 4) as u8, [1, 2, 9, 200][position % 4]);
-            let Some(chunk) = chunk_at(trie, &path, slot_min, entries_max) else {
+            let (depth_min, entries_max) = ((position % 4) as u8, [1, 2, 9, 200][position % 4]);
+            let Some(chunk) = chunk_at(trie, &path, depth_min, entries_max) else {
                 assert!(keys.is_empty(), "trie {number} has keys");
                 continue;
             };
@@ -129,7 +129,8 @@ fn the_chunk_at_a_path_is_all_of_a_span_around_it() {
 fn spans_from_left_to_right_leave_nothing_out() {
     for (number, trie) in tries().iter().enumerate().filter(|(_, trie)| !trie.leaves().is_empty()) {
         for size in [1, 3, 50] {
-            let mut at = KeyPath::new(trie.leaves().keys().next().unwrap()).head(trie.root_depth());
+            let mut at =
+                KeyPath::new(trie.leaves().keys().next().unwrap()).prefix(trie.root_depth());
             let mut got = Vec::new();
             // Chunks of two sizes in turn, as from two peers.
             for turn in 0.. {
@@ -164,8 +165,8 @@ fn subtree_root_is_the_tries() {
         subtree_root(9, &[a.clone(), b.clone()]),
         Err(SubtreeError::Prefix { got: 4, want: 9 })
     );
-    assert_eq!(subtree_root(163, from_ref(&a)), Err(SubtreeError::Slot(163)));
-    assert_eq!(subtree_root(200, &[]), Err(SubtreeError::Slot(200)));
+    assert_eq!(subtree_root(163, from_ref(&a)), Err(SubtreeError::Depth(163)));
+    assert_eq!(subtree_root(200, &[]), Err(SubtreeError::Depth(200)));
     assert_eq!(subtree_root(0, &[sum(u64::MAX), b.clone()]), Err(SubtreeError::SumOverflow));
     let long = ChunkEntry { value: vec![0; 1025], ..a.clone() };
     assert_eq!(subtree_root(0, &[long]), Err(SubtreeError::ValueLength(1025)));

@@ -158,9 +158,9 @@ fn one_chunk(trie: &Reference, bytes: &[u8]) {
     assert!(chunk.clone().verify(&false_sum(trie.root())).is_err());
     let Ok(verified) = chunk.verify(&trie.root()) else { return };
     let entries = verified.entries();
-    assert_eq!(entries, entries_beside(trie, &entries[0].key, verified.slot()));
-    // A slot has one chunk, and the bytes are it.
-    let genuine = chunk_at(trie, &KeyPath::new(&entries[0].key), verified.slot(), entries.len());
+    assert_eq!(entries, entries_beside(trie, &entries[0].key, verified.depth()));
+    // A position has one chunk, and the bytes are it.
+    let genuine = chunk_at(trie, &KeyPath::new(&entries[0].key), verified.depth(), entries.len());
     assert_eq!(genuine.unwrap().encode(), bytes);
 }
 

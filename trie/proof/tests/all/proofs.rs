@@ -3,8 +3,8 @@
 use crate::reference::{self, Reference, cases, flipped, random_key, trie_of};
 
 use smt_trie_proof::{
-    DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Proof,
-    ProofError, Root, Skip, Slot, SumsError, prove, prove_sums, verify_sums,
+    DecodeError, EMPTY_HASH, InnerNode, Key, KeyPath, LeafNode, Nodes, PROOF_BYTES_MAX, Position,
+    Proof, ProofError, Root, Skip, SumsError, prove, prove_sums, verify_sums,
 };
 
 /// What a proof of a key has to show, and by what.
@@ -17,19 +17,22 @@ enum Shown {
 /// Walks the trie as the format says, without the code under test.
 fn shown(trie: &Reference, key: &Key) -> Shown {
     let path = reference::trits(key);
-    let mut at = trie.root_slot();
+    let mut at = trie.root_position();
     loop {
         match trie.open(at) {
-            Slot::Empty => return Shown::Absent("empty trie"),
-            Slot::Leaf(leaf) if leaf.key == key => return Shown::Present,
-            Slot::Leaf(_) => return Shown::Absent("another leaf"),
-            Slot::Inner(inner) => {
-                let own =
-                    smt_trie_proof::Skip::of_path(&KeyPath::new(key), inner.slot, inner.skip.len());
+            Position::Empty => return Shown::Absent("empty trie"),
+            Position::Leaf(leaf) if leaf.key == key => return Shown::Present,
+            Position::Leaf(_) => return Shown::Absent("another leaf"),
+            Position::Inner(inner) => {
+                let own = smt_trie_proof::Skip::of_path(
+                    &KeyPath::new(key),
+                    inner.depth,
+                    inner.skip.len(),
+                );
                 if own != inner.skip {
                     return Shown::Absent("skip");
                 }
-                let turn = path[usize::from(inner.slot + inner.skip.len())];
+                let turn = path[usize::from(inner.depth + inner.skip.len())];
                 if inner.children[usize::from(turn)] == EMPTY_HASH {
                     return Shown::Absent("empty slot");
                 }
@@ -116,7 +119,7 @@ fn fan() -> (Reference, [Key; 3]) {
 #[test]
 fn a_level_has_the_form_of_the_keys_turn_and_no_other() {
     let (trie, keys) = fan();
-    let Slot::Inner(root) = trie.open(trie.root_slot()) else {
+    let Position::Inner(root) = trie.open(trie.root_position()) else {
         panic!("three keys make an inner node")
     };
     let head = |flags: u8| [&[0, 1, 0, flags][..], &root.sum.to_le_bytes()].concat();
@@ -360,7 +363,7 @@ fn diverging_or_other_leaf_must_differ_from_the_key() {
     let error = proof.verify(&single.root(), &first).unwrap_err();
     assert!(matches!(error, ProofError::OtherLeafUnfit { depth: 0 }));
 
-    // Key 0 in the slot of keys that begin with trit 2, where no honest trie has it.
+    // Key 0 in the position of keys that begin with trit 2, where no honest trie has it.
     let mut bytes = vec![0, 1, 0, 0x80];
     bytes.extend([0; 8]);
     bytes.extend([7; 32]);
@@ -405,16 +408,16 @@ impl Nodes for Twice {
     fn root_depth(&self) -> u8 {
         0
     }
-    fn root_slot(&self) -> Option<usize> {
+    fn root_position(&self) -> Option<usize> {
         None
     }
-    fn open(&self, at: Option<usize>) -> Slot<'_> {
-        let leaf = |at: usize| LeafNode { slot: 1, key: &self.0[at], value: b"", sum: 100 };
+    fn open(&self, at: Option<usize>) -> Position<'_> {
+        let leaf = |at: usize| LeafNode { depth: 1, key: &self.0[at], value: b"", sum: 100 };
         let hash = |at| *blake3::hash(&leaf(at).block()).as_bytes();
         match at {
-            Some(at) => Slot::Leaf(leaf(at)),
-            None => Slot::Inner(InnerNode {
-                slot: 0,
+            Some(at) => Position::Leaf(leaf(at)),
+            None => Position::Inner(InnerNode {
+                depth: 0,
                 skip: Skip::NONE,
                 sum: 100,
                 children: [hash(0), EMPTY_HASH, hash(1)],

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use smt_trie_proof::{Hash, InnerNode, Key, KeyPath, LeafNode, Nodes, Root, Skip, Slot};
+use smt_trie_proof::{Hash, InnerNode, Key, KeyPath, LeafNode, Nodes, Position, Root, Skip};
 
 /// Value and sum.
 pub type Content = (Vec<u8>, u64);
@@ -16,13 +16,13 @@ pub type Content = (Vec<u8>, u64);
 /// A trie that does not change.
 pub struct Reference {
     root_depth: u8,
-    /// The root's slot last.
+    /// The root's position last.
     nodes: Vec<Node>,
     leaves: BTreeMap<Key, Content>,
 }
 
 struct Node {
-    slot: u8,
+    depth: u8,
     sum: u64,
     hash: Hash,
     kind: Kind,
@@ -43,7 +43,7 @@ impl Reference {
     }
 
     pub fn root(&self) -> Root {
-        let root = &self.nodes[self.root_slot()];
+        let root = &self.nodes[self.root_position()];
         Root { hash: root.hash, sum: root.sum }
     }
 
@@ -59,13 +59,13 @@ impl Reference {
         &self.leaves
     }
 
-    /// Adds the slot at depth `slot` with these keys, and all below it; answers where it is.
-    fn add(&mut self, slot: u8, keys: &[(Vec<u8>, Key)]) -> usize {
+    /// Adds the position at depth `depth` with these keys, and all below it; answers where it is.
+    fn add(&mut self, depth: u8, keys: &[(Vec<u8>, Key)]) -> usize {
         let node = match keys {
-            [] => Node { slot, sum: 0, hash: [0; 32], kind: Kind::Empty },
-            [(_, key)] => self.leaf(slot, key),
+            [] => Node { depth, sum: 0, hash: [0; 32], kind: Kind::Empty },
+            [(_, key)] => self.leaf(depth, key),
             [(first, key), .., (last, _)] => {
-                let from = usize::from(slot);
+                let from = usize::from(depth);
                 let shared =
                     first[from..].iter().zip(&last[from..]).take_while(|(a, b)| a == b).count();
                 let skip = shared.min(105);
@@ -75,14 +75,14 @@ impl Reference {
                         keys.iter().filter(|(path, _)| path[branch] == turn).cloned().collect();
                     self.add(branch as u8 + 1, &below)
                 });
-                self.inner(slot, key, &first[from..branch], children)
+                self.inner(depth, key, &first[from..branch], children)
             }
         };
         self.nodes.push(node);
         self.nodes.len() - 1
     }
 
-    fn leaf(&self, slot: u8, key: &Key) -> Node {
+    fn leaf(&self, depth: u8, key: &Key) -> Node {
         let (value, sum) = &self.leaves[key];
         let mut block = key.to_vec();
         if value.len() <= 64 {
@@ -91,24 +91,24 @@ impl Reference {
             block.extend(blake3::keyed_hash(b"smt-trie leaf value BLAKE3 key 1", value).as_bytes());
         }
         block.resize(96, 0);
-        block.extend([2, slot, 0]);
+        block.extend([2, depth, 0]);
         block.extend(sum.to_le_bytes());
         block.extend((value.len() as u16).to_le_bytes());
-        Node { slot, sum: *sum, hash: hash(block), kind: Kind::Leaf(*key) }
+        Node { depth, sum: *sum, hash: hash(block), kind: Kind::Leaf(*key) }
     }
 
-    fn inner(&self, slot: u8, key: &Key, skipped: &[u8], children: [usize; 3]) -> Node {
+    fn inner(&self, depth: u8, key: &Key, skipped: &[u8], children: [usize; 3]) -> Node {
         let below = children.map(|child| &self.nodes[child]);
         let sum = below.iter().map(|child| child.sum).sum::<u64>();
         let mut block: Vec<u8> = below.iter().flat_map(|child| child.hash).collect();
-        block.extend([1, slot, skipped.len() as u8]);
+        block.extend([1, depth, skipped.len() as u8]);
         block.extend(sum.to_le_bytes());
         for five in skipped.chunks(5) {
             let trit = |i: usize| five.get(i).copied().unwrap_or(0);
             block.push(81 * trit(0) + 27 * trit(1) + 9 * trit(2) + 3 * trit(3) + trit(4));
         }
-        let skip = Skip::of_path(&KeyPath::new(key), slot, skipped.len() as u8);
-        Node { slot, sum, hash: hash(block), kind: Kind::Inner { skip, children } }
+        let skip = Skip::of_path(&KeyPath::new(key), depth, skipped.len() as u8);
+        Node { depth, sum, hash: hash(block), kind: Kind::Inner { skip, children } }
     }
 }
 
@@ -139,19 +139,21 @@ impl Nodes for Reference {
         self.root_depth
     }
 
-    fn root_slot(&self) -> usize {
+    fn root_position(&self) -> usize {
         self.nodes.len() - 1
     }
 
-    fn open(&self, at: usize) -> Slot<'_> {
+    fn open(&self, at: usize) -> Position<'_> {
         let node = &self.nodes[at];
-        let (slot, sum) = (node.slot, node.sum);
+        let (depth, sum) = (node.depth, node.sum);
         match &node.kind {
-            Kind::Empty => Slot::Empty,
-            Kind::Leaf(key) => Slot::Leaf(LeafNode { slot, key, value: &self.leaves[key].0, sum }),
+            Kind::Empty => Position::Empty,
+            Kind::Leaf(key) => {
+                Position::Leaf(LeafNode { depth, key, value: &self.leaves[key].0, sum })
+            }
             Kind::Inner { skip, children } => {
                 let children = children.map(|child| self.nodes[child].hash);
-                Slot::Inner(InnerNode { slot, skip: *skip, sum, children })
+                Position::Inner(InnerNode { depth, skip: *skip, sum, children })
             }
         }
     }

@@ -230,8 +230,8 @@ impl Shard {
         let (mut executed, changes) = self.ledger.lend_objects().run(&[entry]);
         self.ledger.return_objects(changes);
         let ran = executed.pop().unwrap().ran;
-        self.costs.extend(ran.iter().map(|ran| ran.notes.gas));
-        self.sent.extend(ran.iter().flat_map(|ran| ran.notes.sent.iter().cloned()));
+        self.costs.extend(ran.iter().map(|ran| ran.outputs.gas));
+        self.sent.extend(ran.iter().flat_map(|ran| ran.outputs.sent.iter().cloned()));
         self.time_us += 1_000_000;
         ran
     }

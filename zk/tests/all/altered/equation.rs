@@ -46,7 +46,7 @@ impl Opened<'_> {
         Attempt::new(kind, (self.inputs)(&closing), false)
     }
 
-    /// One of the kinds of [`Kind::EQUATION`], of a true claim.
+    /// One of the kinds of [`Kind::EQUATION`], of a true assertion.
     pub(crate) fn alter(mut self, kind: Kind, random: &mut Random) -> Attempt {
         let mut drawn = self.equation.draw();
         let after = self.equation.transcript.clone();
@@ -113,7 +113,7 @@ impl Opened<'_> {
         Attempt::new(kind, inputs, false)
     }
 
-    /// A false claim with carries that are any field elements: k with the left side = k p mod r,
+    /// A false assertion with carries that are any field elements: k with the left side = k p mod r,
     /// and C by division in Fr.
     pub(crate) fn wrap(mut self) -> Attempt {
         let drawn = self.equation.draw();

@@ -1,7 +1,7 @@
 //! Do the attempts see anything? One kind of constraint after another is forgotten or weakened, and
 //! some attempt must be accepted then.
 
-use super::claims::{Points, Sums, Unbound};
+use super::assertions::{Points, Sums, Unbound};
 use super::faults::{Constraints, is_bit};
 use super::instance::{Instance, file};
 use super::random::Random;

@@ -1,7 +1,7 @@
 //! Whole verifications: of few steps (`verifier-2`), and in the circuits that networks are proven
 //! with.
 
-use super::claims::{class, move_limb, near, plus_r};
+use super::assertions::{class, move_limb, near, plus_r};
 use super::equation::{Opened, other_number, put};
 use super::random::Random;
 use super::{Attempt, Bits, Kind, Source};
@@ -248,7 +248,7 @@ impl Source for Proofs {
                 self.opened(honest, Plan { word: Some(Box::new(word)), ..Plan::default() }).wrap()
             }
             // Of what is drawn before the equation; the equation's own are altered as of every
-            // claim.
+            // assertion.
             Kind::OtherDecomposition if random.below(2) == 0 => {
                 let mut other = None;
                 let challenge = |_: Section, honest: Limbs<4>| match other_number(&honest) {

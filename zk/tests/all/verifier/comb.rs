@@ -23,13 +23,14 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         let words = comb.words().unwrap();
         is_arks(&comb, ic, &words);
         let sign = if negative { "-" } else { "" };
-        Rows { instance: "comb-2", claim: &comb, rows }.accepted(&format!("h = {sign}{d}"), &words);
+        Rows { instance: "comb-2", assertion: &comb, rows }
+            .accepted(&format!("h = {sign}{d}"), &words);
     }
     let honest = new(12345, false);
     let words = honest.words().unwrap();
-    let mut claim = Rows { instance: "comb-2", claim: &honest, rows };
-    claim.other_representatives(&words);
-    claim.each_word_plus_one(&words, 1);
+    let mut assertion = Rows { instance: "comb-2", assertion: &honest, rows };
+    assertion.other_representatives(&words);
+    assertion.each_word_plus_one(&words, 1);
     // Bits of another number, with its sums: the row of h is against them, or the boolean ones.
     for bit in [0, 7, 15] {
         let mut other = honest.clone();
@@ -37,7 +38,7 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         let words = other.words().unwrap();
         let closing = other.close(&words).unwrap();
         let what = format!("bit {bit} turned");
-        Rows { instance: "comb-2", claim: &other, rows }.put(
+        Rows { instance: "comb-2", assertion: &other, rows }.put(
             &what,
             &words,
             &closing,
@@ -47,7 +48,7 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
     let mut other = honest.clone();
     other.h += Fr::from(2u8);
     let closing = other.close(&words).unwrap();
-    Rows { instance: "comb-2", claim: &other, rows }.put(
+    Rows { instance: "comb-2", assertion: &other, rows }.put(
         "h plus 2",
         &words,
         &closing,
@@ -65,7 +66,7 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         let mut other = honest.clone();
         other.key[i] = plus(&other.key[i], 1);
         if !other.holds(&words) {
-            Rows { instance: "comb-2", claim: &other, rows }
+            Rows { instance: "comb-2", assertion: &other, rows }
                 .refused(&format!("word {i} of the key plus 1"), &words);
         }
     }
@@ -85,19 +86,19 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
         let comb = Comb::new(32, &key, &d, sign).unwrap();
         let words = comb.words().unwrap();
         is_arks(&comb, ic, &words);
-        let mut claim = Rows { instance: "comb", claim: &comb, rows };
-        claim.accepted(what, &words);
+        let mut assertion = Rows { instance: "comb", assertion: &comb, rows };
+        assertion.accepted(what, &words);
         if what == "h = 0" {
             for i in [0, 130, 255, 260] {
                 let mut other = words.clone();
                 other[i] = plus(&other[i], 1);
-                claim.refused(&format!("word {i} plus 1"), &other);
+                assertion.refused(&format!("word {i} plus 1"), &other);
             }
             let mut other = comb.clone();
             other.bits[200] ^= 1;
             let words = other.words().unwrap();
             let closing = other.close(&words).unwrap();
-            Rows { instance: "comb", claim: &other, rows }.put(
+            Rows { instance: "comb", assertion: &other, rows }.put(
                 "a bit turned",
                 &words,
                 &closing,

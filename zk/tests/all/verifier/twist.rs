@@ -3,9 +3,9 @@
 use super::*;
 
 /// A point with these lines.
-fn bent(claim: &TwistLines, b: [Fq2; 2], at: usize, by: i64) -> Vec<Word> {
+fn bent(assertion: &TwistLines, b: [Fq2; 2], at: usize, by: i64) -> Vec<Word> {
     let turn = |line: usize, slope: Fq2| if line == at { slope + Fq2::from(by) } else { slope };
-    claim.words_of(b, &claim.lines(b, turn).unwrap())
+    assertion.words_of(b, &assertion.lines(b, turn).unwrap())
 }
 
 /// The twist's point with the lowest abscissa k + u.
@@ -43,38 +43,38 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
     let honest = few.words(&one).unwrap();
     let lines = few.lines(coordinates(&one), |_, slope| slope).unwrap();
     assert_eq!(lines[3].next, (one * Fr::from(5u8)).into_affine().x, "2 (2 + 1) - 1 = 5");
-    let mut claim = Rows { instance: "twist-lines-2", claim: &few, rows };
-    claim.accepted("a point of G2", &honest);
-    claim.accepted("another", &few.words(&two).unwrap());
-    claim.accepted(
+    let mut assertion = Rows { instance: "twist-lines-2", assertion: &few, rows };
+    assertion.accepted("a point of G2", &honest);
+    assertion.accepted("another", &few.words(&two).unwrap());
+    assertion.accepted(
         "outside the subgroup, which nothing looks at here",
         &few.words(&twist_point()).unwrap(),
     );
-    claim.other_representatives(&honest);
-    claim.each_word_plus_one(&honest, 1);
+    assertion.other_representatives(&honest);
+    assertion.each_word_plus_one(&honest, 1);
     for line in 0..4 {
-        claim.refused(
+        assertion.refused(
             &format!("line {line} through its first point alone"),
             &bent(&few, coordinates(&one), line, 1),
         );
     }
     let off = [one.x, one.y + Fq2::from(1)];
-    claim.refused(
+    assertion.refused(
         "a point of another twist",
         &few.words_of(off, &few.lines(off, |_, slope| slope).unwrap()),
     );
     for digits in [[1, 1], [-1, -1]] {
         let other = TwistLines::steps(&digits).lines(coordinates(&one), |_, slope| slope).unwrap();
-        claim
+        assertion
             .refused(&format!("the lines of {digits:?}"), &few.words_of(coordinates(&one), &other));
     }
     let other = few.lines(coordinates(&two), |_, slope| slope).unwrap();
-    claim.refused("another point's lines", &few.words_of(coordinates(&one), &other));
+    assertion.refused("another point's lines", &few.words_of(coordinates(&one), &other));
 
     let whole = TwistLines::whole();
     let honest = whole.words(&one).unwrap();
-    let mut claim = Rows { instance: "twist-lines", claim: &whole, rows };
-    claim.accepted("a point of G2", &honest);
+    let mut assertion = Rows { instance: "twist-lines", assertion: &whole, rows };
+    assertion.accepted("a point of G2", &honest);
     // A slope, an intercept, an abscissa of the first and last tangent and chord, and B's own
     // words.
     let last = honest.len() - 4;
@@ -101,16 +101,16 @@ pub(crate) fn rows(rows: &mut Vec<Row>) {
     ] {
         let mut other = honest.clone();
         other[i] = plus(&other[i], 1);
-        claim.refused(&format!("word {i} plus 1"), &other);
+        assertion.refused(&format!("word {i} plus 1"), &other);
     }
     let lines = whole.lines(coordinates(&one), |_, slope| slope).unwrap().len();
     assert_eq!(lines, 87);
-    claim.refused(
+    assertion.refused(
         "the last line through its first point alone",
         &bent(&whole, coordinates(&one), lines - 1, 1),
     );
     for (what, point) in outside().into_iter().take(2) {
-        claim.refused(&what, &whole.words(&point).unwrap());
+        assertion.refused(&what, &whole.words(&point).unwrap());
     }
 }
 
@@ -148,7 +148,7 @@ fn lines_give_arks_pairing() {
     }
 }
 
-/// For every point of the twist that was tried, the claim is true iff ark has it in the subgroup.
+/// For every point of the twist that was tried, the assertion is true iff ark has it in the subgroup.
 #[test]
 fn end_of_the_loop_is_arks_subgroup() {
     let whole = TwistLines::whole();

@@ -2,13 +2,11 @@
 //! `scripts/generate light-client` builds it, and `light.mjs` beside this crate calls it from
 //! JavaScript. The module has no imports, so it needs no clock and no randomness.
 //!
-//! It verifies a proof *file*, as `smt-node light verify` does. The file proves a network's state,
-//! and optionally an account, a payment or an object's value in that state. The host proceeds in
-//! three steps:
+//! It verifies a proof file, as `smt-node light verify` does. The host proceeds in three steps:
 //!
-//! 1. It calls [`smt_input`] to allocate a buffer, and writes its request, the *question*, there.
+//! 1. It calls [`smt_input`] to allocate a buffer, and writes its question there.
 //! 2. It calls [`smt_check`], which returns 1 if the file is valid, and 0 if not.
-//! 3. It reads the *answer*, a UTF-8 text, using [`smt_output`] and [`smt_output_length`].
+//! 3. It reads the answer, a UTF-8 text, using [`smt_output`] and [`smt_output_length`].
 //!
 //! The question consists of the genesis hash (32 bytes), the verifying keys, and the file. The keys
 //! have one of two forms:
@@ -21,7 +19,7 @@
 //! For a valid file, the answer is JSON that describes what was proven. Otherwise it is an error
 //! message.
 //!
-//! One error is JSON too. A file has two *dates*: `time_us`, of the header that proves the account,
+//! One error is JSON too. A file has two dates: `time_us`, of the header that proves the account,
 //! payment or value, and `oldest_us`, of the oldest header of any shard in the proof. If they are
 //! too far apart, the answer holds both dates and the limit `max_us`.
 #![allow(
@@ -35,12 +33,9 @@ use smt_verify::{
 };
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The buffer into which the host writes its question.
 static INPUT: Mutex<Vec<u8>> = Mutex::new(Vec::new());
-/// The answer to the last question.
 static OUTPUT: Mutex<String> = Mutex::new(String::new());
 
-/// The maximum length of a question, in bytes.
 const INPUT_MAX: usize = 32 + 1 + 2 * KEY_BYTES + 32 + smt_verify::FILE_BYTES_MAX;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -51,9 +46,8 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Formats the answer for a valid file. `shown` is the proven account, payment or value, if any.
-/// `is_forgeable` tells whether the keys' secrets are public. Numbers are written as strings,
-/// because JavaScript's numbers are exact only up to 2^53.
+/// Formats the answer for a valid file. `is_forgeable` tells whether the keys' secrets are public.
+/// Numbers are written as strings, because JavaScript's numbers are exact only up to 2^53.
 fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) -> String {
     let path = match shown {
         None => String::new(),
@@ -88,8 +82,6 @@ fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) 
     )
 }
 
-/// Parses a question and verifies its file. Returns the answer as `Ok` for a valid file, and as
-/// `Err` otherwise. `max_gap` limits how far apart the file's dates may be.
 fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
     let (genesis, rest) =
         question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
@@ -121,8 +113,6 @@ fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
     Ok(json(&state, time_us, is_forgeable, path.as_ref().map(|path| &path.shown)))
 }
 
-/// Formats the answer for a refused file: JSON if its dates are too far apart, and otherwise the
-/// error message.
 fn reason(refused: Refused) -> String {
     let Refused::Gap { time_us, oldest_us, max_us } = refused else { return refused.to_string() };
     format!(r#"{{"time_us":"{time_us}","oldest_us":"{oldest_us}","max_us":"{max_us}"}}"#)

@@ -1,12 +1,12 @@
 //! Arithmetic on eight elements of the field mod p = 2²⁵⁵ − 19 at once, one in each lane of an
-//! AVX-512 vector. `point.rs` builds the curve arithmetic for ed25519 verification on it.
+//! AVX-512 vector.
 //!
 //! Products use the 52-bit multiply-add if the processor has it ([`ifma`]), and otherwise the
 //! 32-bit multiplier ([`narrow`]).
 //!
 //! An element consists of five limbs in base 2⁵¹. Carries are not fully propagated, so a limb can
-//! slightly exceed 51 bits. *Invariant:* every limb of a [`Field`] is at most [`LIMB_MAX`], which
-//! is below 2⁵¹ + 2¹⁵. So a limb always fits the 52 bits that the multiply-add reads.
+//! slightly exceed 51 bits. Invariant: every limb of a [`Field`] is at most [`LIMB_MAX`], which is
+//! below 2⁵¹ + 2¹⁵. So a limb always fits the 52 bits that the multiply-add reads.
 //!
 //! Intermediate results break the invariant: even the sum of two limbs can exceed 52 bits. So each
 //! arithmetic operation ends with [`reduce`], which restores the invariant. It accepts limbs up to
@@ -18,8 +18,6 @@
 //! | `sub` | 2⁵¹ + 2¹⁵ | 2⁵³ | 2p is added first, and each of its limbs is at least 2⁵² − 38, so nothing falls below 0 |
 //! | `mul`, `square` | 2⁵¹ + 2¹⁵ | 2⁶⁰ | see [`ifma`] and [`narrow`] |
 //! | `canonical` | 2⁶¹ | | the reduced value is below 2p, so p is subtracted at most once |
-//!
-//! Compile-time assertions below prove these bounds, and tests check the actual limbs.
 
 mod ifma;
 mod narrow;
@@ -31,22 +29,18 @@ use core::arch::x86_64::{
     _mm512_storeu_si512, _mm512_sub_epi64, _mm512_test_epi64_mask,
 };
 
-/// Returns whether the processor has the multiply-add of 52 bits, which makes products faster.
 #[inline]
 pub(crate) fn has_ifma() -> bool {
     is_x86_feature_detected!("avx512ifma")
 }
 
-/// Bits of a limb.
 const BITS: u32 = 51;
 const MASK: u64 = (1 << BITS) - 1;
 /// The limbs of 2p. Each is at least as large as any limb of an element, so adding 2p before a
 /// subtraction prevents underflow.
 const TWICE_P: [u64; 5] = [2 * (MASK - 18), 2 * MASK, 2 * MASK, 2 * MASK, 2 * MASK];
 
-/// The greatest limb of an element.
 const LIMB_MAX: u64 = MASK + (1 << 15);
-/// The greatest limb that [`reduce`] accepts.
 const WIDE_MAX: u64 = (1 << 61) - 1;
 
 /// Proves the bounds in the module's table at compile time. Compilation fails if an assertion fails
@@ -85,7 +79,6 @@ pub(super) type Limbs = [u64; 5];
 #[derive(Clone, Copy)]
 pub(super) struct Field([__m512i; 5]);
 
-/// Loads eight words into a vector, with `words[i]` in lane i.
 #[inline]
 #[target_feature(enable = "avx512f")]
 #[allow(unsafe_code, reason = "the intrinsic takes a raw pointer")]
@@ -94,7 +87,6 @@ pub(super) fn load(words: &[u64; 8]) -> __m512i {
     unsafe { _mm512_loadu_si512(words.as_ptr().cast()) }
 }
 
-/// Stores a vector as eight words, with lane i in `words[i]`.
 #[inline]
 #[target_feature(enable = "avx512f")]
 #[allow(unsafe_code, reason = "the intrinsic takes a raw pointer")]
@@ -103,14 +95,12 @@ pub(super) fn store(words: &mut [u64; 8], lanes: __m512i) {
     unsafe { _mm512_storeu_si512(words.as_mut_ptr().cast(), lanes) }
 }
 
-/// Puts `word` into every lane.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn splat(word: u64) -> __m512i {
     _mm512_set1_epi64(word.cast_signed())
 }
 
-/// Asserts that no limb exceeds `max`. Only tests and debug builds check this.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn assert_at_most(limbs: &[__m512i; 5], max: u64) {
@@ -154,7 +144,6 @@ fn reduce(limbs: [__m512i; 5]) -> Field {
 }
 
 impl Field {
-    /// Puts one element into every lane. Its limbs must be at most [`LIMB_MAX`].
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn splat(limbs: &Limbs) -> Field {
@@ -167,7 +156,6 @@ impl Field {
         ])
     }
 
-    /// Rebuilds eight elements from the limb vectors that [`Field::limbs`] returned.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn from_limbs(limbs: [__m512i; 5]) -> Field {
@@ -175,7 +163,6 @@ impl Field {
         Field(limbs)
     }
 
-    /// Returns the five limb vectors, so that they can be stored.
     #[inline]
     pub(super) fn limbs(&self) -> [__m512i; 5] {
         self.0
@@ -206,7 +193,6 @@ impl Field {
         Field(limbs)
     }
 
-    /// Adds `other` mod p, lane by lane.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn add(&self, other: &Field) -> Field {
@@ -217,7 +203,6 @@ impl Field {
         reduce(limbs)
     }
 
-    /// Subtracts `other` mod p, lane by lane. Adds 2p first, so that no limb underflows.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn sub(&self, other: &Field) -> Field {
@@ -229,7 +214,6 @@ impl Field {
         reduce(limbs)
     }
 
-    /// Multiplies by `other` mod p, lane by lane, with the fastest instructions that are available.
     #[inline]
     #[target_feature(enable = "avx512f")]
     #[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
@@ -246,7 +230,6 @@ impl Field {
         self.square_times(1)
     }
 
-    /// Squares the elements `times` times, keeping them in registers throughout.
     #[inline]
     #[target_feature(enable = "avx512f")]
     #[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
@@ -292,7 +275,6 @@ impl Field {
         limbs
     }
 
-    /// Returns the mask of the lanes whose element is zero.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn is_zero(&self) -> __mmask8 {

@@ -6,14 +6,12 @@
 //!
 //! A scalar is written in base 16, as 64 signed digits from −8 to 7. For each digit position i, the
 //! [`Table`] of a point P holds m·16ⁱ·P for m = 0 to 8. So multiplying P only needs to add or
-//! subtract 64 table entries, without any doubling. The digits are processed in eight *groups* of
+//! subtract 64 table entries, without any doubling. The digits are processed in eight groups of
 //! eight, with one digit in each lane of a vector.
 
 use super::point::{Affine, Extended, Stored};
 use super::sum::{NEUTRAL_ENCODING, add_lanes, bucket_indices, decompress_all};
 
-/// The number of table entries for a group of eight digits: the nine multiples 0 to 8 for each
-/// digit.
 const GROUP_POINTS: usize = 9 * 8;
 
 /// The precomputed multiples of a point P, which take 72 KiB. For the digit position i = 8·group +
@@ -21,7 +19,7 @@ const GROUP_POINTS: usize = 9 * 8;
 pub(in super::super) struct Table(Vec<Stored>);
 
 /// Builds the table of a point P. `multiple(i, m)` must return the encoding of m·16ⁱ·P, for i < 64
-/// and m ≤ 8. Returns `None` if an encoding is not a curve point.
+/// and m ≤ 8.
 #[target_feature(enable = "avx512f")]
 pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table> {
     let at =
@@ -38,13 +36,11 @@ pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table
 pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
     let mut encodings = [NEUTRAL_ENCODING; 8];
     encodings[0] = *r;
-    // `valid` has one bit for each lane, which is set if that lane's bytes encode a curve point.
     let (nonce, valid) = super::point::decompress(&encodings);
     // Start with −R in lane 0. The mask 0xff makes `add_affine` subtract in all lanes.
     let mut sum = Extended::neutral().add_affine(&nonce, 0xff);
     for (table, coefficient) in terms {
         for (group, points) in table.0.chunks(GROUP_POINTS).enumerate() {
-            // Get the table index for each digit of the group, and the mask of the negative digits.
             let (at, negative) = bucket_indices::<4>(coefficient[group / 2] >> (32 * (group % 2)));
             sum = sum.add_affine(&Affine::gather(points, &at), negative);
         }

@@ -1,9 +1,5 @@
 //! Decompression and addition of eight ed25519 points at once, one in each lane of an AVX-512
-//! vector. `sum.rs` and `fixed.rs` verify signatures with these operations.
-//!
-//! A coordinate is a number mod p = 2²⁵⁵ − 19, stored as five limbs of one 64-bit word each. A
-//! `Field` holds one coordinate of all eight points. A *mask* has one bit for each lane.
-//! `a.select(&b, mask)` takes `b` in the lanes whose bit is set, and `a` in the rest.
+//! vector.
 //!
 //! The formulas are those of Hisil, Wong, Carter and Dawson for the curve −x² + y² = 1 + d·x²·y².
 //! Because −1 is a square mod p and d is not, they hold for **every** pair of points, whether
@@ -29,7 +25,7 @@ const ONE: Limbs = [1, 0, 0, 0, 0];
 /// each. The last word is unused.
 pub(super) type Stored = [u64; 16];
 /// One point in memory, in extended coordinates X, Y, Z and T, with five limbs each. The last four
-/// words are unused. Pippenger's method accumulates its partial sums in such *buckets*.
+/// words are unused. Pippenger's method accumulates its partial sums in this form.
 pub(super) type Bucket = [[u64; 8]; 3];
 
 /// The neutral point as a bucket: Y = Z = 1 and X = T = 0.
@@ -125,7 +121,6 @@ pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
 }
 
 impl Affine {
-    /// Puts `point` into every lane.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn splat(point: &Stored) -> Affine {
@@ -157,7 +152,6 @@ impl Affine {
         }
     }
 
-    /// Converts the eight points to their form in memory, in lane order.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn store(&self) -> [Stored; 8] {
@@ -178,7 +172,6 @@ impl Affine {
 }
 
 impl Extended {
-    /// Returns the neutral point (0, 1) in every lane.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn neutral() -> Extended {
@@ -245,7 +238,6 @@ impl Extended {
         )
     }
 
-    /// Adds `other`, lane by lane. Costs 9 multiplications.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn add(&self, other: &Extended) -> Extended {
@@ -283,8 +275,7 @@ impl Extended {
         Extended { x: e.mul(f), y: g.mul(h), z: f.mul(g), t: e.mul(h) }
     }
 
-    /// Returns the mask of the lanes that hold the neutral point. It has x = 0 and y = 1, so X = 0
-    /// and Y = Z.
+    /// Returns the mask of the lanes that hold the neutral point.
     ///
     /// Z = 0 is refused as a safeguard, although no sum of valid points produces it. If a bug ever
     /// made all four coordinates zero, they would stay zero in every formula above, and would

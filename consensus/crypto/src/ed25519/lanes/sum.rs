@@ -1,12 +1,11 @@
-//! Computes a sum Σ coefficient·point with AVX-512, and checks whether it has small order. This is
-//! the main work of verifying a batch of ed25519 signatures.
+//! Computes a sum Σ coefficient·point with AVX-512, and checks whether it has small order.
 //!
 //! The algorithm is Pippenger's. It splits each coefficient into digits of `WIDTH` bits. For each
-//! digit position, it adds all points whose digit is i into *bucket* i, and then computes Σ
+//! digit position, it adds all points whose digit is i into bucket i, and then computes Σ
 //! i·bucketᵢ.
 //!
-//! Eight neighbouring digit positions form a *group*, and are processed at once. All eight lanes of
-//! a vector work on the same point, but each lane has its own digit position and its own buckets.
+//! Eight neighbouring digit positions form a group, and are processed at once. All eight lanes of a
+//! vector work on the same point, but each lane has its own digit position and its own buckets.
 //! Bucket i of a lane is at index 8·i + lane.
 //!
 //! A signature has two points, with coefficients of 256 and 128 bits. With 8-bit digits, that makes
@@ -29,16 +28,13 @@ pub(in super::super) const fn bias(width: u32) -> u64 {
     (u64::MAX / ((1 << width) - 1)) << (width - 1)
 }
 
-/// Decompresses all points, in order. Returns `None` if any encoding is not a curve point.
 #[target_feature(enable = "avx512f")]
 pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     let mut points = Vec::with_capacity(encodings.len());
     for group in encodings.chunks(8) {
-        // Pad the last group with the neutral point.
         let mut bytes = [NEUTRAL_ENCODING; 8];
         bytes[..group.len()].copy_from_slice(group);
         let (affine, valid) = decompress(&bytes);
-        // `valid` has one bit for each lane, which is set if that lane holds a curve point.
         if valid != 0xff {
             return None;
         }
@@ -47,7 +43,6 @@ pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     Some(points)
 }
 
-/// The compressed encoding of the neutral point, whose y is 1.
 pub(super) const NEUTRAL_ENCODING: [u8; 32] = {
     let mut bytes = [0; 32];
     bytes[0] = 1;
@@ -85,8 +80,6 @@ fn add_terms<const WIDTH: u32, const WORDS: usize>(
     }
     for ((_, coefficient), point) in terms.iter().zip(points) {
         let (at, negative) = bucket_indices::<WIDTH>(coefficient[word] >> shift);
-        // Load each lane's bucket, add the point (or subtract it in the `negative` lanes), and
-        // store the buckets again.
         Extended::gather(buckets, &at)
             .add_affine(&Affine::splat(point), negative)
             .scatter(buckets, &at);
@@ -108,8 +101,8 @@ fn add_buckets(buckets: &[Bucket]) -> Extended {
     total
 }
 
-/// Returns whether 8 times the sum of all terms is the neutral point. The coefficients have 256
-/// bits in `long` and 128 bits in `short`. Returns `false` if an encoding is not a curve point.
+/// Returns whether 8 times the sum of all terms is the neutral point. Returns `false` if an
+/// encoding is not a curve point.
 #[target_feature(enable = "avx512f")]
 pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Term<2>]) -> bool {
     let encodings: Vec<[u8; 32]> =
@@ -119,8 +112,7 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
 
     let mut buckets = vec![NEUTRAL; 8 * ((1 << (WIDTH - 1)) + 1)];
     let (mut sum, mut shift) = (Extended::neutral(), 0);
-    // Combine the groups by Horner's rule, starting with the most significant. `double(n)`
-    // multiplies by 2ⁿ.
+    // Combine the groups by Horner's rule, starting with the most significant.
     for group in (0..(256 / (8 * WIDTH)) as usize).rev() {
         buckets.fill(NEUTRAL);
         add_terms::<WIDTH, 4>(&mut buckets, long, long_points, group);
@@ -128,7 +120,6 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
         sum = sum.double(shift).add(&add_buckets(&buckets));
         shift = 8 * WIDTH as usize;
     }
-    // Sum the lanes into lane 0, multiply by 8, and test the bit of lane 0 in the resulting mask.
     add_lanes(sum, WIDTH as usize).double(3).is_neutral() & 1 == 1
 }
 
@@ -143,8 +134,6 @@ pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
         for (lane, at) in at.iter_mut().enumerate() {
             *at = (lane + step) % 8;
         }
-        // `scatter` has stored the lanes, and `gather` reloads them rotated by `step`. `double(n)`
-        // multiplies by 2ⁿ.
         sum = sum.add(&Extended::gather(&lanes, &at).double(step * width));
     }
     sum

@@ -1,5 +1,4 @@
-//! The *bounds* of a B+ tree branch, which are the keys that separate its children, laid out for
-//! fast searching.
+//! The keys that separate the children of a B+ tree branch, laid out for fast searching.
 //!
 //! Comparing whole keys would be slow for two reasons. Keys begin with an address, so neighbours
 //! share long prefixes. And each key is a separate allocation.
@@ -18,24 +17,24 @@ pub(super) struct Bounds {
     keys: Box<[Arc<[u8]>]>,
     /// The length of the prefix that all keys share.
     shared: usize,
-    /// For each key, the eight bytes after the shared prefix as a number (see [`head`]).
-    heads: Box<[u64]>,
+    /// For each key, the eight bytes after the shared prefix as a number (see [`short_prefix`]).
+    short_prefixes: Box<[u64]>,
 }
 
-/// Returns the *head* of `bytes`: the first eight bytes as a big-endian number, padded with zeros.
-/// If the head of `a` is less than the head of `b`, then `a` sorts before `b`.
-fn head(bytes: &[u8]) -> u64 {
+/// Returns the first eight bytes as a big-endian number, padded with zeros. If this number is less
+/// for `a` than for `b`, then `a` sorts before `b`.
+fn short_prefix(bytes: &[u8]) -> u64 {
     let padded = || std::array::from_fn(|index| bytes.get(index).copied().unwrap_or(0));
     u64::from_be_bytes(bytes.first_chunk().copied().unwrap_or_else(padded))
 }
 
 impl Bounds {
-    /// Precomputes the shared prefix and the heads of `keys`, which must be in ascending order.
+    /// `keys` must be in ascending order.
     pub(super) fn new(keys: Vec<Arc<[u8]>>) -> Arc<Bounds> {
         let shared =
             keys.first().zip(keys.last()).map_or(0, |(first, last)| common_prefix_len(first, last));
-        let heads = keys.iter().map(|key| head(&key[shared..])).collect();
-        Arc::new(Bounds { keys: keys.into(), shared, heads })
+        let short_prefixes = keys.iter().map(|key| short_prefix(&key[shared..])).collect();
+        Arc::new(Bounds { keys: keys.into(), shared, short_prefixes })
     }
 
     /// Returns the number of bounds that are less than or equal to `key`. This is the index of the
@@ -47,11 +46,13 @@ impl Bounds {
             Ordering::Less => 0,
             Ordering::Greater => self.keys.len(),
             Ordering::Equal => {
-                let own = head(rest);
+                let own = short_prefix(rest);
                 // Count instead of searching, because counting has no branches that the CPU could
                 // mispredict.
-                let less = self.heads.iter().filter(|head| **head < own).count();
-                let up_to = self.heads.iter().filter(|head| **head <= own).count();
+                let less =
+                    self.short_prefixes.iter().filter(|short_prefix| **short_prefix < own).count();
+                let up_to =
+                    self.short_prefixes.iter().filter(|short_prefix| **short_prefix <= own).count();
                 less + self.keys[less..up_to].partition_point(|bound| **bound <= *key)
             }
         }

@@ -1,9 +1,9 @@
-//! A *page* is a leaf of the B+ tree in `map.rs`. To save memory, it packs neighbouring *rows*
-//! (key-value pairs) into one allocation. Each key omits the prefix that it shares with the
-//! previous key, as in a block of LevelDB.
+//! A *page* is a leaf of the B+ tree in `map.rs`. To save memory, it packs neighbouring rows into
+//! one allocation. Each key omits the prefix that it shares with the previous key, as in a block of
+//! LevelDB.
 //!
-//! A *short* value is stored in its row, and a *long* value has its own allocation. The rows follow
-//! one another in this format:
+//! A short value is stored in its row, and a long value has its own allocation. The rows follow one
+//! another in this format:
 //!
 //! | bytes | part of a row |
 //! | --- | --- |
@@ -14,8 +14,7 @@
 
 use std::sync::Arc;
 
-/// The size of the three length fields at the start of a row.
-const HEAD_BYTES: usize = 9;
+const LENGTHS_BYTES: usize = 9;
 
 /// The longest value that is stored inline, in bytes. A longer one has its own allocation, which
 /// copies of the page share.
@@ -27,13 +26,11 @@ const LONG: u8 = u8::MAX;
 /// of the map shares it.
 #[derive(Clone, Default)]
 pub(super) struct Page {
-    /// The encoded rows.
     bytes: Box<[u8]>,
     /// The long values, in the order of their rows.
     long: Box<[Arc<[u8]>]>,
 }
 
-/// A reference to a row's value, which is either inline or in its own allocation.
 #[derive(Clone, Copy)]
 pub(super) enum Value<'a> {
     Short(&'a [u8]),
@@ -41,7 +38,6 @@ pub(super) enum Value<'a> {
 }
 
 impl<'a> Value<'a> {
-    /// Classifies a value as short or long by its length.
     pub(super) fn of(value: &'a Arc<[u8]>) -> Value<'a> {
         if value.len() <= SHORT_MAX.into() { Value::Short(value) } else { Value::Long(value) }
     }
@@ -75,7 +71,6 @@ impl Row<'_> {
     }
 }
 
-/// Consecutive rows of a page.
 #[derive(Clone, Default)]
 pub(super) struct Rows<'a> {
     bytes: &'a [u8],
@@ -83,7 +78,6 @@ pub(super) struct Rows<'a> {
 }
 
 impl Rows<'_> {
-    /// Returns the size of the rows in bytes, counting each long value as `SHORT_MAX` bytes.
     fn weight(&self) -> usize {
         self.bytes.len() + self.long.len() * usize::from(SHORT_MAX)
     }
@@ -92,7 +86,6 @@ impl Rows<'_> {
 impl<'a> Iterator for Rows<'a> {
     type Item = Row<'a>;
 
-    /// Decodes the next row, in the format of the table at the top of this file.
     #[inline]
     fn next(&mut self) -> Option<Row<'a>> {
         let &[a, b, c, d, e, f, g, h, length, ref rest @ ..] = self.bytes else { return None };
@@ -108,9 +101,7 @@ impl<'a> Iterator for Rows<'a> {
 
 /// The position at which a key is in a page, or would be inserted.
 pub(super) struct Place<'a> {
-    /// The rows with this key or a greater one.
     pub(super) rows: Rows<'a>,
-    /// The key's value, or `None` if the page does not contain the key.
     pub(super) value: Option<Value<'a>>,
     /// The length of the prefix that the key shares with the row just before `rows`.
     shared: usize,
@@ -146,8 +137,6 @@ impl Page {
         }
     }
 
-    /// Returns the page's rows in descending order. If `end` is given, only rows with smaller keys
-    /// are returned.
     pub(super) fn backwards<'a>(
         &'a self,
         end: Option<&[u8]>,
@@ -157,7 +146,7 @@ impl Page {
         // walk forwards, and save the tail of each key that the next row replaces. Then walk
         // backwards and put these tails back.
         let (mut key, mut tails, mut steps) =
-            (Vec::new(), Vec::new(), Vec::with_capacity(front.bytes.len() / HEAD_BYTES));
+            (Vec::new(), Vec::new(), Vec::with_capacity(front.bytes.len() / LENGTHS_BYTES));
         for row in front {
             steps.push((row.shared, tails.len(), row.value.bytes()));
             tails.extend_from_slice(&key[row.shared..]);
@@ -171,8 +160,6 @@ impl Page {
         })
     }
 
-    /// Sets or removes a row. If the key was there before, it calls `on_old` with the old value and
-    /// returns true.
     pub(super) fn set(
         page: &mut Arc<Page>,
         key: &[u8],
@@ -232,7 +219,6 @@ impl Page {
         }
     }
 
-    /// Returns a page with this page's rows followed by those of `right`.
     pub(super) fn merged(&self, right: &Page) -> Page {
         let (mut last, mut rows) = (Vec::new(), right.rows());
         self.rows().for_each(|row| row.advance(&mut last));
@@ -277,7 +263,7 @@ impl Page {
             let encode = |length| {
                 u32::try_from(length).expect("no message or store has a key of 4 GiB").to_le_bytes()
             };
-            bytes.reserve(HEAD_BYTES + key.len() + short.len());
+            bytes.reserve(LENGTHS_BYTES + key.len() + short.len());
             for part in
                 [&encode(shared)[..], &encode(key.len() - shared), &[length], &key[shared..], short]
             {
@@ -292,7 +278,6 @@ impl Page {
     }
 }
 
-/// Returns the length of the longest common prefix.
 pub(super) fn common_prefix_len(a: &[u8], b: &[u8]) -> usize {
     let words = a.as_chunks::<8>().0.iter().zip(b.as_chunks::<8>().0);
     let whole = 8 * words.take_while(|(a, b)| a == b).count();

@@ -4,12 +4,10 @@ use super::*;
 use crate::objects::size::Tally;
 use crate::objects::state::apply;
 
-/// Mutable access to the queues while a log entry runs.
 pub(in crate::objects) struct Queues<'a> {
     pub(in crate::objects) registry: Address,
     pub(in crate::objects) has_prices: bool,
     pub(in crate::objects) states: &'a mut States,
-    /// Collects the keys that are changed.
     pub(in crate::objects) changed: &'a mut Vec<Bytes>,
 }
 
@@ -22,7 +20,6 @@ impl Queues<'_> {
         self.set(key, Some(value.to_bytes().into()));
     }
 
-    /// Deletes a row. If the row does not exist, its key is not recorded as changed.
     fn remove(&mut self, key: Bytes) {
         if self.states.contains_key(&key) {
             self.set(key, None);
@@ -33,13 +30,11 @@ impl Queues<'_> {
     fn set(&mut self, key: Bytes, value: Option<Bytes>) {
         let [old, new] =
             [self.states.get(&key), value.as_deref()].map(|value| charge(&key, value?));
-        // The tally turns the difference between the two charges into updated rows of usage.
         let mut tally = Tally::default();
         tally.change(self.states, old, new);
         self.changed.extend(apply(self.states, tally.rows().chain([(key, value)]).collect()));
     }
 
-    /// Returns the time of the running log entry, in microseconds.
     fn now(&self) -> u64 {
         time_us(self.states)
     }
@@ -79,12 +74,10 @@ impl Queues<'_> {
         scheduled.iter().for_each(|(object, _)| self.refresh_turn(object));
     }
 
-    /// Ends a log entry by storing what is left of the shard's budget.
     pub(in crate::objects) fn end(&mut self, budget: &Budget) {
         self.put(ledger_key(b'f', &[]), budget);
     }
 
-    /// Applies `change` to an object's counters, stores them, and returns the closure's result.
     pub(in crate::objects) fn count<T>(
         &mut self,
         object: &Address,
@@ -96,7 +89,6 @@ impl Queues<'_> {
         answer
     }
 
-    /// Removes the oldest arrivals of cuts up to `epoch`. Returns each with the time of its cut.
     pub(in crate::objects) fn take_arrivals(&mut self, epoch: Epoch) -> Vec<(u64, Credit)> {
         let arrivals = rows::<Arrival>(self.states, ledger_key(b'a', &[]))
             .take_while(|arrival| arrival.epoch <= epoch);
@@ -128,7 +120,6 @@ impl Queues<'_> {
         expired.into_iter().filter_map(take).collect()
     }
 
-    /// Changes the row of a pending message.
     pub(in crate::objects) fn set_pending(
         &mut self,
         object: &Address,
@@ -138,13 +129,11 @@ impl Queues<'_> {
         self.put(pending::key(object, number), pending);
     }
 
-    /// Ends a pending message whose reply calls no method.
     pub(in crate::objects) fn end_pending(&mut self, object: &Address, number: Seq) {
         self.remove(pending::key(object, number));
         self.count(object, |counters| counters.pending = counters.pending.saturating_sub(1));
     }
 
-    /// Carries out a request that a successful call has made.
     pub(in crate::objects) fn apply_request(&mut self, object: &Address, request: &Request) {
         match request {
             Request::Schedule(queued) => self.add_to_track(object, Queued::clone(queued)),
@@ -160,8 +149,6 @@ impl Queues<'_> {
         self.refresh_turn(object);
     }
 
-    /// Adds a call to a queue. With prices, a scheduled call goes on the track for the role of the
-    /// address on whose behalf it runs.
     fn add_to_track(&mut self, object: &Address, mut queued: Queued) {
         if self.has_prices && queued.place().is_some() {
             let Purse { holder, role, .. } =
@@ -175,7 +162,6 @@ impl Queues<'_> {
         self.push(object, &queued);
     }
 
-    /// Moves a scheduled call to the track on which it belongs now.
     pub(in crate::objects) fn move_to_track(&mut self, object: &Address, queued: Queued) {
         self.unqueue(object, &queued);
         self.add_to_track(object, queued);
@@ -201,7 +187,6 @@ impl Queues<'_> {
         self.remove(waiting_key(object, queued.head.time_us, queued.head.call));
     }
 
-    /// Removes a scheduled call. This cannot remove a message or a reply.
     fn cancel(&mut self, object: &Address, call: u64) {
         let Some(row) = scheduled_row(self.states, object, call) else { return };
         self.remove(scheduled_key(object, call));
@@ -233,7 +218,6 @@ impl Queues<'_> {
         self.set_turn(object, now);
     }
 
-    /// Records that a scheduled call has failed, and backs it off if it is periodic.
     pub(in crate::objects) fn failed(&mut self, object: &Address, failing: &Failing) {
         self.put(failing_key(object), failing);
         self.back_off(object, failing.call, failing.failures);
@@ -286,7 +270,6 @@ impl Queues<'_> {
         Some(())
     }
 
-    /// Cancels up to `limit` scheduled calls of a removed object. Returns the number cancelled.
     pub(in crate::objects) fn cancel_some(&mut self, object: &Address, limit: usize) -> u64 {
         let rows = self.states.with_prefix(ledger_key(b's', &[&object.0])).take(limit);
         let calls: Vec<u64> =
@@ -303,8 +286,6 @@ impl Queues<'_> {
         self.set_turn(object, time_us.min(self.now()));
     }
 
-    /// Sets an object's turn to the time at which its first call is ready, but no earlier than
-    /// `earliest_us`.
     pub(in crate::objects) fn set_turn(&mut self, object: &Address, earliest_us: u64) {
         self.choose_turn(object, earliest_us, |_, ready_us| ready_us);
     }
@@ -367,7 +348,6 @@ impl Queues<'_> {
         if let Some(sponsor) = new.sleeps_under {
             self.put(sleeper_key(sponsor), object);
         }
-        // `size::row` is `None` for the default `Turn`, which an empty queue has.
         match size::row(&new) {
             Some(row) => self.set(ledger_key(b'o', &[&object.0]), Some(row)),
             None => self.remove(ledger_key(b'o', &[&object.0])),

@@ -39,7 +39,7 @@ fn no_sequencer_gets_more_out_of_a_second_than_the_rates_and_one_call() {
             assert!(!ran.is_empty());
             stored += ran
                 .iter()
-                .map(|ran| borsh::object_length(&(&ran.outcome, &ran.notes)).unwrap())
+                .map(|ran| borsh::object_length(&(&ran.outcome, &ran.outputs)).unwrap())
                 .sum::<usize>();
         }
         let total = world.live.budget().total;

@@ -171,7 +171,7 @@ fn a_call_costs_only_its_payer_and_waits_for_nothing_but_gas() {
     let ran = market.items(vec![Item::Operation(signed)]).remove(0);
     assert_eq!(
         [object, key(BOB)].map(|holder| market.left(holder)),
-        [4 * CALL_GAS - ran.notes.gas, LEAST_GAS]
+        [4 * CALL_GAS - ran.outputs.gas, LEAST_GAS]
     );
 
     market.world.payer = Payer::Caller;
@@ -188,10 +188,10 @@ fn a_call_costs_only_its_payer_and_waits_for_nothing_but_gas() {
         expires_us: 0,
     };
     let expected = market.world.live.simulate(attempt, 0).unwrap().gas;
-    let own = market.offer_call(BOB, object, BURN, &NONE).unwrap().notes.gas;
+    let own = market.offer_call(BOB, object, BURN, &NONE).unwrap().outputs.gas;
     assert_eq!(
         [object, key(BOB)].map(|holder| market.left(holder)),
-        [4 * CALL_GAS - ran.notes.gas, LEAST_GAS - own]
+        [4 * CALL_GAS - ran.outputs.gas, LEAST_GAS - own]
     );
     assert!(expected.abs_diff(own) < 5_000, "{expected} was simulated, and {own} charged");
 }
@@ -202,7 +202,7 @@ fn the_fee_account_gets_exactly_the_price_of_spent_gas() {
     market.buy_gas(object, 10 * CALL_GAS);
     let before = market.world.live.balance(&market.world.live.registry).0;
     let spent: u64 =
-        (0..100).map(|_| market.offer_call(ANN, object, NOTHING, &NONE).unwrap().notes.gas).sum();
+        (0..100).map(|_| market.offer_call(ANN, object, NOTHING, &NONE).unwrap().outputs.gas).sum();
     let paid = before - market.world.live.balance(&market.world.live.registry).0;
     assert!(spent / 100 < FEE_GAS / PRICES.fee.0, "each call costs less than a base unit");
     assert!((0..=1).contains(&(paid - spent * PRICES.fee.0 / FEE_GAS)));

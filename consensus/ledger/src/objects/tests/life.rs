@@ -165,7 +165,7 @@ fn an_operation_sees_at_once_what_it_has_created_and_destroyed() {
     let ran = market
         .items(vec![Item::Operation(market.world.sign(BOB, lobby, CLOSE_TWICE, &NONE))])
         .remove(0);
-    assert_eq!((ran.notes.log.as_str(), kind(ran.outcome).as_str()), ("X\n", "unknown_object"));
+    assert_eq!((ran.outputs.log.as_str(), kind(ran.outcome).as_str()), ("X\n", "unknown_object"));
 }
 
 #[test]

@@ -64,7 +64,7 @@ impl Network {
         let mut entry = world.entry(vec![item]);
         entry.signed.header.dense.time_us = self.now_us;
         let ran = self.live.run(&entry).ran;
-        let sent = ran.iter().flat_map(|ran| &ran.notes.sent);
+        let sent = ran.iter().flat_map(|ran| &ran.outputs.sent);
         self.sent.extend(sent.filter(|credit| credit.payee.is_object()).cloned());
         let (states, before) = (&self.live.states, std::mem::take(&mut self.turns));
         for object in self.puppets {

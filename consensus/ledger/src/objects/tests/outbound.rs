@@ -87,13 +87,13 @@ fn a_payment_that_is_not_accepted_goes_back_whole_and_only_once() {
             panic!()
         };
         let sent = ran
-            .notes
+            .outputs
             .sent
             .iter()
             .map(|back| (back.payee, back.amount.0, back.outcome().unwrap().is_err()));
         assert_eq!(Vec::from_iter(sent), [(PAYER, amount, true)]);
         assert_eq!(world.live.balance(&object), Amount::ZERO);
-        assert_ne!(ran.notes.sent[0].payment, PaymentId(Digest::ZERO));
+        assert_ne!(ran.outputs.sent[0].payment, PaymentId(Digest::ZERO));
     }
     // A reply gets no reply, whether or not it finds an object.
     let replies = [counter, Address::of_object([1; 32])]
@@ -130,7 +130,7 @@ fn what_finds_no_object_goes_back_without_a_turn_or_a_row() {
         .iter()
         .map(|stray| stray.refused("unknown_object", "there is no such object"))
         .collect();
-    assert!(ran.iter().flat_map(|ran| &ran.notes.sent).take(1_000).eq(&returns));
+    assert!(ran.iter().flat_map(|ran| &ran.outputs.sent).take(1_000).eq(&returns));
     assert_eq!((world.counts(trader)[0], world.live.states.len()), (100, rows));
 }
 
@@ -177,13 +177,16 @@ fn a_failed_call_undoes_the_calls_that_it_has_made_and_no_others() {
         let kept =
             if ends.contains(&3) { 0 } else { ends.iter().take_while(|how| **how == 0).count() };
         assert_eq!(ran.outcome.is_ok(), kept > 0, "{ends:?}");
-        assert!(ran.notes.sent.iter().map(|credit| &credit.payer).eq(&traders[..kept]), "{ends:?}");
         assert!(
-            ran.notes.calls.iter().map(|call| &call.object).eq(traders[..kept].iter().skip(1)),
+            ran.outputs.sent.iter().map(|credit| &credit.payer).eq(&traders[..kept]),
             "{ends:?}"
         );
         assert!(
-            ran.notes.events.iter().map(|(object, ..)| object).eq(&traders[..kept]),
+            ran.outputs.calls.iter().map(|call| &call.object).eq(traders[..kept].iter().skip(1)),
+            "{ends:?}"
+        );
+        assert!(
+            ran.outputs.events.iter().map(|(object, ..)| object).eq(&traders[..kept]),
             "{ends:?}"
         );
         for index in 0..3 {
@@ -196,7 +199,7 @@ fn a_failed_call_undoes_the_calls_that_it_has_made_and_no_others() {
     }
     let ran = world.relay(&[(traders[0], 0), (traders[1], 0)]);
     assert_eq!(
-        ran.notes.events[1].2,
+        ran.outputs.events[1].2,
         cbor(&bytes(&traders[0].0)),
         "the second one's caller is the first"
     );
@@ -218,7 +221,7 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
     }
     let ran = world.relay(&all);
     assert_eq!(kind(&ran.outcome), "too_deep", "no object of the chain can handle it");
-    assert_eq!(ran.notes.sent, []);
+    assert_eq!(ran.outputs.sent, []);
 }
 
 #[test]
@@ -247,10 +250,10 @@ fn a_watched_getter_follows_the_objects_that_it_asks() {
     let (earlier, asked) = (world.live.clone(), ask(1));
     world.run(Vec::new());
     assert!(
-        asked.outcome.is_ok() && world.live.journal().is_unchanged(earlier.ran(), &asked.reads)
+        asked.outcome.is_ok() && world.live.change_log().is_unchanged(earlier.ran(), &asked.reads)
     );
     world.call::<()>(ANN, two, 3, &(bytes(&PAYER.0), 1, 0));
-    assert!(!world.live.journal().is_unchanged(earlier.ran(), &asked.reads));
+    assert!(!world.live.change_log().is_unchanged(earlier.ran(), &asked.reads));
 }
 
 #[test]
@@ -444,7 +447,7 @@ fn a_payment_of_an_object_costs_the_fee_and_a_message_does_not() {
     }
     for (method, amount) in [(4, 90), (5, 0)] {
         let signed = world.sign(ANN, object, method, &NONE);
-        let [sent] = &world.items(vec![Item::Operation(signed)]).remove(0).notes.sent[..] else {
+        let [sent] = &world.items(vec![Item::Operation(signed)]).remove(0).outputs.sent[..] else {
             panic!()
         };
         assert_eq!((sent.amount, world.live.balance(&object)), (Amount(amount), Amount::ZERO));

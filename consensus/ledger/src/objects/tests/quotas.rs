@@ -64,7 +64,7 @@ impl Market {
 
     pub(super) fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
         let ran = self.world.items(items);
-        for credit in ran.iter().flat_map(|ran| &ran.notes.sent) {
+        for credit in ran.iter().flat_map(|ran| &ran.outputs.sent) {
             let fee = credit.fee(self.world.live.limits.fee()).0;
             let account = self.accounts.entry(credit.payer).or_default();
             *account = account
@@ -209,7 +209,7 @@ fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
         let [ran] = &market.world.work()[..] else { panic!("one payment is one operation") };
         assert_eq!(kind(ran.outcome.clone()), refusal);
         assert!(
-            ran.notes
+            ran.outputs
                 .sent
                 .iter()
                 .map(|credit| (credit.payee, credit.amount.0))
@@ -229,7 +229,7 @@ fn an_object_that_buys_units_gets_its_change_with_the_answer() {
     *market.accounts.entry(registry).or_default() += 5_000;
     market.world.live.apply(queue::arrivals(Epoch(1), 0, &[credit]));
     let items = vec![Item::Deliver { epoch: Epoch(1) }, Item::Due { object: registry, call: 2 }];
-    let [reply] = &market.items(items).remove(0).notes.sent[..] else { panic!() };
+    let [reply] = &market.items(items).remove(0).outputs.sent[..] else { panic!() };
     assert!(reply.amount == Amount(5_000 - 200) && reply.outcome().unwrap().is_ok(), "{reply:?}");
 }
 

@@ -153,7 +153,7 @@ impl Replay {
         let items = world.with_upgrades(vec![world.sign(ANN, object, method, arguments)]);
         let live::Done { ran, used, .. } = world.live.run(&world.entry(items));
         let shorten =
-            |ran: &Ran| (ran.outcome.clone().map(|long| program_hash(&long)), ran.notes.clone());
+            |ran: &Ran| (ran.outcome.clone().map(|long| program_hash(&long)), ran.outputs.clone());
         let outcomes: Vec<_> = ran.iter().map(shorten).collect();
         self.lines.push(format!("root {}, {used:?}, {outcomes:?}", root(&world.live.states)));
         ran.into_iter().next()?.outcome.ok()

@@ -89,7 +89,7 @@ fn a_watched_page_wakes_only_for_its_own_range() {
     // As texts, 1000 is among the first names, and 9999 the last.
     for (number, is_unchanged) in [(1_000, true), (9_999, false)] {
         world.call::<()>(ANN, jobs, 1, &(number, number + 1, 0));
-        assert_eq!(world.live.journal().is_unchanged(earlier, &page.reads), is_unchanged);
+        assert_eq!(world.live.change_log().is_unchanged(earlier, &page.reads), is_unchanged);
     }
 }
 

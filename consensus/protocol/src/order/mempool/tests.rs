@@ -33,14 +33,14 @@ fn check(mempool: &Mempool, now: u64, at: &str) {
             assert_eq!(waiting.is_in_turn, is_in_turn, "{at}: is_in_turn");
             turn = seq.next().filter(|_| is_in_turn);
             let portion = model.portions.entry(waiting.from).or_default();
-            let taken = slots(&waiting.signed);
+            let taken = spaces(&waiting.signed);
             (portion.all, portion.early) =
                 (portion.all + taken, portion.early + taken * usize::from(!is_in_turn));
             portion
                 .early_operations
                 .extend((!is_in_turn).then_some((waiting.number, (*key, *seq))));
             let holding = portion.holdings.entry(lane.share).or_default();
-            (holding.weight, holding.slots) = (2, holding.slots + taken);
+            (holding.weight, holding.spaces) = (2, holding.spaces + taken);
             holding.operations.insert(waiting.number, (*key, *seq));
             model.count += 1;
         }
@@ -66,11 +66,11 @@ fn check(mempool: &Mempool, now: u64, at: &str) {
             .flat_map(|lane| lane.operations.values())
             .filter(|held| held.from == *from);
         let bytes: usize = held.map(|held| held.signed.operation.arguments.len()).sum();
-        assert!(bytes < 12 * SLOT_BYTES + (64 << 10), "{at}: {bytes} bytes");
+        assert!(bytes < 12 * SPACE_BYTES + (64 << 10), "{at}: {bytes} bytes");
         let Portion { all, early, early_operations, holdings, .. } =
             model.portions.remove(from).unwrap_or_default();
         let loads =
-            holdings.iter().map(|(share, held)| (load(held.slots, held.weight), *share)).collect();
+            holdings.iter().map(|(share, held)| (load(held.spaces, held.weight), *share)).collect();
         assert_eq!((portion.all, portion.early), (all, early), "{at}");
         assert_eq!(portion.early_operations, early_operations, "{at}");
         assert_eq!((&portion.holdings, &portion.loads), (&holdings, &loads), "{at}");
@@ -145,15 +145,15 @@ fn indexes_and_counters_follow_the_lanes() {
                     state.and_then(|_| mempool.evict_expiring(&operation, now));
                     check(&mempool, now, &at);
                     // Portions of twelve fill up.
-                    let claim = Claim {
+                    let booking = Booking {
                         from: Owner::Sender(ReplicaIndex(draw(2) as _)),
                         members: MEMPOOL_MAX / 12,
                         share,
                         weight: 2,
                     };
                     if let Some(waiting) = mempool.get_mut(&key, seq) {
-                        waiting.add_sender(claim.from);
-                    } else if mempool.has_room(&claim, &key, seq, state) {
+                        waiting.add_sender(booking.from);
+                    } else if mempool.has_room(&booking, &key, seq, state) {
                         let arguments = Bounded::truncated(vec![
                             0;
                             [0, 0, 0, 9_000, 64 << 10]
@@ -161,7 +161,7 @@ fn indexes_and_counters_follow_the_lanes() {
                         ]);
                         let operation = Operation { arguments, ..operation };
                         let signed = SignedOperation { operation, signature: Signature([0; 64]) };
-                        mempool.insert(now, now, &claim, signed, state);
+                        mempool.insert(now, now, &booking, signed, state);
                     }
                 }
             }
@@ -171,7 +171,7 @@ fn indexes_and_counters_follow_the_lanes() {
 }
 
 fn insert(mempool: &mut Mempool, now: u64, operation: Operation, state: Option<LaneState>) {
-    let claim = Claim {
+    let booking = Booking {
         from: Owner::Sender(ReplicaIndex(0)),
         members: 3,
         share: Share::Confirmations,
@@ -180,7 +180,7 @@ fn insert(mempool: &mut Mempool, now: u64, operation: Operation, state: Option<L
     mempool.insert(
         now,
         now,
-        &claim,
+        &booking,
         SignedOperation { operation, signature: Signature([0; 64]) },
         state,
     );
@@ -215,16 +215,16 @@ fn early_operations_of_many_shares_yield_to_one_in_turn() {
     let (mut mempool, state) =
         (Mempool::default(), Some(LaneState { next: Seq(0), until_us: u64::MAX, is_open: true }));
     let mut offer = |lane: u64, seq| {
-        let claim = Claim {
+        let booking = Booking {
             from: Owner::Sender(ReplicaIndex(0)),
             members: MEMPOOL_MAX / 12,
             share: Share::Caller(Address([lane as u8; 32])),
             weight: 1,
         };
         let operation = operation(lane, seq, u64::MAX);
-        let has_room = mempool.has_room(&claim, &operation.lane_id(), operation.seq, state);
+        let has_room = mempool.has_room(&booking, &operation.lane_id(), operation.seq, state);
         let signed = SignedOperation { operation, signature: Signature([0; 64]) };
-        has_room.then(|| mempool.insert(0, 0, &claim, signed, state).len())
+        has_room.then(|| mempool.insert(0, 0, &booking, signed, state).len())
     };
     assert!((3..15).all(|lane| offer(lane, 1) == Some(0)));
     assert_eq!(offer(15, 1), None);

@@ -8,9 +8,9 @@ use smt_consensus::{Ledger as _, Network};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{Shape, network_of};
 use smt_ledger::ShardLedger;
-use smt_ledger::snapshot::Head;
+use smt_ledger::snapshot::Manifest;
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
-use smt_types::header::{CertifiedHeader, LinkChanges};
+use smt_types::header::{CertifiedHeader, ChannelChanges};
 use smt_types::{
     Bounded, CutValue, DenseTime, Digest, HandOver, Lamport, RealChecker, ReplicaIndex, SeatChange,
     ShardAddress, Signature, Signer as _, SnapshotHeader, View,
@@ -27,7 +27,7 @@ struct Shard {
     succession: Succession,
     ledger: ShardLedger,
     header: SnapshotHeader,
-    heads: BTreeMap<Epoch, Head>,
+    manifests: BTreeMap<Epoch, Manifest>,
     /// The ledger of each held cut.
     held: BTreeMap<Epoch, ShardLedger>,
 }
@@ -39,7 +39,14 @@ impl Shard {
         let ledger = ShardLedger::genesis(&genesis, ShardAddress::ROOT).unwrap().0;
         let header = network.genesis_headers[0].clone();
         let succession = Succession::new(network.committees[0].clone());
-        Shard { network, succession, ledger, header, heads: BTreeMap::new(), held: BTreeMap::new() }
+        Shard {
+            network,
+            succession,
+            ledger,
+            header,
+            manifests: BTreeMap::new(),
+            held: BTreeMap::new(),
+        }
     }
 
     /// Makes the newest cut a closing one, which gives seat 2 new keys.
@@ -54,7 +61,7 @@ impl Shard {
         self.header.next = next.element();
         let epoch = self.hold();
         let CertifiedHeader { header, signatures, .. } =
-            self.heads[&epoch].opening.certified.clone();
+            self.manifests[&epoch].opening.certified.clone();
         let members = Bounded::truncated(next.members().to_vec());
         self.succession.push(&HandOver { header, signatures, members }, &RealChecker).unwrap();
     }
@@ -92,7 +99,7 @@ impl Shard {
             supply: snapshot.supply,
             lamport: value.lamport,
             committee: self.header.next,
-            links: LinkChanges::default().digest(),
+            links: ChannelChanges::default().digest(),
             ..self.header.clone()
         };
     }
@@ -105,7 +112,7 @@ impl Shard {
             [0, 1].map(|replica| self.header.sign(ReplicaIndex(replica), &secrets(replica)));
         let certified = CertifiedHeader {
             header: self.header.clone(),
-            changes: LinkChanges::default(),
+            changes: ChannelChanges::default(),
             signatures: Bounded::new(signatures.to_vec()).unwrap(),
         };
         let value = self.value(epoch);
@@ -118,8 +125,8 @@ impl Shard {
         let votes = Bounded::new(vec![vote(0), vote(1)]).unwrap();
         let commits = PhaseCertificate { committee, epoch, view, phase, value: digest, votes };
         self.ledger.hold();
-        let head = self.ledger.held().unwrap().head(certified, Decision { value, commits });
-        self.heads.insert(epoch, head);
+        let manifest = self.ledger.held().unwrap().manifest(certified, Decision { value, commits });
+        self.manifests.insert(epoch, manifest);
         self.held.insert(epoch, self.ledger.clone());
         epoch
     }
@@ -132,8 +139,8 @@ impl Shard {
                 oldest: Epoch(1),
                 held: served,
             }),
-            Ask::Head(epoch) if is_served(epoch) => {
-                Answer::Head(Box::new(self.heads[epoch].clone()))
+            Ask::Manifest(epoch) if is_served(epoch) => {
+                Answer::Manifest(Box::new(self.manifests[epoch].clone()))
             }
             Ask::Chunk(epoch, tree, path) if is_served(epoch) => Answer::Chunk(
                 self.held[epoch].held_chunk(*tree, &KeyPath::from_bytes(path).unwrap()).unwrap(),
@@ -176,7 +183,7 @@ fn drive(
 fn is_near(plan: &mut Plan<'_>, answer: impl Fn(NodeId) -> Standing) -> bool {
     for now in (0..10_000).step_by(5) {
         for (to, ask) in plan.next(now) {
-            if let Ask::Hold(_) | Ask::Head(_) = ask {
+            if let Ask::Hold(_) | Ask::Manifest(_) = ask {
                 return false;
             }
             let news = plan.answered(now + 1, to, &ask, Ok(Answer::Standing(answer(to))));
@@ -286,8 +293,8 @@ fn a_liar_that_pins_a_different_cut_at_each_replica_is_not_chosen_for_ever() {
         for (to, ask) in plan.next(now) {
             let held = Some(Epoch(900 + u64::from(to.replica.0)));
             let answer = match ask {
-                Ask::Head(_) if to == node(3) => Answer::Gone,
-                Ask::Head(_) => return,
+                Ask::Manifest(_) if to == node(3) => Answer::Gone,
+                Ask::Manifest(_) => return,
                 _ => Answer::Standing(Standing { decided: Epoch(1_000), oldest: Epoch(1), held }),
             };
             plan.answered(now + 1, to, &ask, Ok(answer));
@@ -297,7 +304,7 @@ fn a_liar_that_pins_a_different_cut_at_each_replica_is_not_chosen_for_ever() {
 }
 
 #[test]
-fn a_late_head_does_not_restart_the_fetch() {
+fn a_late_manifest_does_not_restart_the_fetch() {
     let mut shard = Shard::new(100);
     shard.run_to(20);
     let held = shard.hold();
@@ -307,20 +314,20 @@ fn a_late_head_does_not_restart_the_fetch() {
     for (to, ask) in plan.next(0) {
         plan.answered(0, to, &ask, answer(&ask));
     }
-    let head = Ask::Head(held);
+    let manifest = Ask::Manifest(held);
     for to in [node(1), node(2)] {
-        assert_eq!(plan.next(1), [(to, head.clone())]);
+        assert_eq!(plan.next(1), [(to, manifest.clone())]);
     }
-    let news = plan.answered(2, node(1), &head, answer(&head));
+    let news = plan.answered(2, node(1), &manifest, answer(&manifest));
     assert!(matches!(news[..], [Event::Far, Event::Began]));
-    assert!(plan.answered(3, node(2), &head, answer(&head)).is_empty());
+    assert!(plan.answered(3, node(2), &manifest, answer(&manifest)).is_empty());
 }
 
 #[test]
 fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
     type Lie = fn(&Ask) -> Option<Answer>;
     let lies: [Lie; 2] = [
-        |ask| matches!(ask, Ask::Head(_)).then_some(Answer::Gone),
+        |ask| matches!(ask, Ask::Manifest(_)).then_some(Answer::Gone),
         |ask| matches!(ask, Ask::Chunk(..)).then_some(Answer::Gone),
     ];
     let mut shard = Shard::new(100);
@@ -361,12 +368,12 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
             // The booked cut comes a second later.
             if let Some((epoch, at)) = booked
                 && now > at + 1000
-                && shard.heads.is_empty()
+                && shard.manifests.is_empty()
             {
                 shard.run_to(epoch.0);
                 assert_eq!(shard.hold(), epoch);
             }
-            let held = shard.heads.keys().next().copied();
+            let held = shard.manifests.keys().next().copied();
             let mut answer = shard.answer(ask, held);
             let Answer::Chunk(StateChunk { leaves: bytes, .. }) = &mut answer else {
                 return Ok(answer);
@@ -423,7 +430,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     plan.connected(&[node(1)]);
     let (mut paths, mut second) = (BTreeSet::new(), None);
     let answer = |_, _, ask: &Ask| {
-        assert!(second.is_some() || !matches!(ask, Ask::Head(_)), "the head is there");
+        assert!(second.is_some() || !matches!(ask, Ask::Manifest(_)), "the manifest is there");
         if let Ask::Chunk(_, _, path) = ask {
             assert!(second.is_some() || paths.insert(*path), "asked twice");
         }
@@ -451,7 +458,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
 }
 
 #[test]
-fn a_recent_cut_whose_holders_connect_after_the_survey_is_taken_at_once() {
+fn a_recent_cut_whose_sources_connect_after_the_survey_is_taken_at_once() {
     let mut shard = Shard::new(100);
     shard.run_to(20);
     let held = shard.hold();
@@ -548,7 +555,7 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
         let (file, all) =
             (dir.path().join("snapshot"), shard.succession.hand_overs().collect::<Vec<_>>());
         let mut writer =
-            Writer::begin(&file, hand_overs.iter().map(|at| all[*at]), &shard.heads[&held])
+            Writer::begin(&file, hand_overs.iter().map(|at| all[*at]), &shard.manifests[&held])
                 .unwrap();
         for news in &news {
             if let Event::Chunk(chunk) = news {
@@ -590,7 +597,7 @@ fn a_state_is_given_up_when_its_committee_closes() {
     let mut served = first;
     let answer = |_, _, ask: &Ask| {
         served = if matches!(ask, Ask::Hold(_)) { Epoch(22) } else { served };
-        assert!(!matches!(ask, Ask::Head(epoch) | Ask::Chunk(epoch, ..) if *epoch == first));
+        assert!(!matches!(ask, Ask::Manifest(epoch) | Ask::Chunk(epoch, ..) if *epoch == first));
         Ok(shard.answer(ask, Some(served)))
     };
     drive(&mut plan, now, answer, |news| matches!(news, Event::Complete));

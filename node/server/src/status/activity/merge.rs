@@ -1,8 +1,6 @@
 //! Merges the answers of several replicas into one reply of `smt_getActivity`.
 //!
-//! Each answer has a time series in *steps* of five seconds, and three lists: recent payments,
-//! recent operations and busy objects. A *row* is one element of such a list. A faulty replica can
-//! report false figures, but cannot inflate the size of the result.
+//! A faulty replica can report false figures, but cannot inflate the size of the result.
 
 use smt_api::schema::{Activity, ActivityStep, LISTED_MAX, STEP_MS};
 use smt_api::wire::Decimal;
@@ -14,8 +12,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum JSON length of one row of a list, in bytes. Honest rows are at most half as long.
 const ROW_BYTES_MAX: usize = 4 << 10;
 
-/// Adds up the time series of all `parts`, and keeps the newest payments, the newest operations and
-/// the busiest objects of their combined lists.
 pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
     let mut all = Activity { time_us: Decimal(now_us), step_ms: STEP_MS, ..Activity::default() };
     let mut steps: BTreeMap<u64, ActivityStep> = BTreeMap::new();
@@ -27,8 +23,7 @@ pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
         all.operations.extend(part.operations.into_iter().filter(|row| row.time_us.0 <= latest_us));
         all.objects.extend(part.objects);
     }
-    // `step_starts` yields the start times of the recent steps. The series begins at the first step
-    // with data, and later gaps are filled with zeros.
+    // The series begins at the first step with data, and later gaps are filled with zeros.
     let known = step_starts(now_us).skip_while(|start| !steps.contains_key(start));
     let step = |start| ActivityStep {
         time_us: Decimal(start),
@@ -45,16 +40,14 @@ pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
     all
 }
 
-/// Keeps the `LISTED_MAX` rows with the greatest keys, in descending order. Then drops oversized
-/// rows, which only a faulty replica sends.
+/// Also drops oversized rows, which only a faulty replica sends.
 fn keep_greatest<T: serde::Serialize, K: Ord>(rows: &mut Vec<T>, key: impl Fn(&T) -> K) {
     rows.sort_by_key(|row| Reverse(key(row)));
     rows.truncate(LISTED_MAX);
     rows.retain(|row| serde_json::to_vec(row).is_ok_and(|json| json.len() <= ROW_BYTES_MAX));
 }
 
-/// Adds `step` to `sum`, which covers the same five seconds. The mean times to finality are
-/// weighted by `timed`, the number of payments that were measured.
+/// The mean times to finality are weighted by `timed`, the number of payments that were measured.
 fn add(sum: &mut ActivityStep, step: &ActivityStep) {
     let total_us = |step: &ActivityStep| {
         step.final_mean_us.map_or(0, |mean| mean.0.saturating_mul(step.timed.0))

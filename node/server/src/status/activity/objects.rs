@@ -17,7 +17,6 @@ use std::collections::BTreeMap;
 /// longer ones are truncated.
 const NAME_MAX: usize = 64;
 
-/// Returns an `Activity` in which only the lists of operations and objects are filled in.
 pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
     let (newest, hrp) = (node.handle.events.recent.operations().newest(), node.view.hrp());
     // Leave out operations beyond the live state. They are not stored yet, so a client could not
@@ -43,10 +42,8 @@ pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
 /// Returns the objects with the number of their recent operations, busiest first. Idle objects are
 /// added, so that the list is filled even in a quiet shard.
 fn busiest(node: &Node, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> {
-    // Each step has the number of operations per object in five seconds.
     let (steps, shard) =
         (node.handle.events.recent.operations().steps(now_us), node.handle.node().shard);
-    // `instances` lists the created objects. Add the built-in key-value table and the registry.
     let idle = live
         .instances()
         .take(LISTED_MAX)
@@ -62,8 +59,6 @@ fn busiest(node: &Node, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> 
     counts
 }
 
-/// Converts an operation to its RPC type, adding the names of its object and method if they are
-/// known. `hrp` is the network's address prefix.
 fn describe_operation(ran: &RanOperation, live: &LiveObjects, hrp: Hrp) -> RecentOperation {
     let names = live.with_description(&ran.object, |description| {
         let method = description.methods.iter().find(|method| method.id == ran.method);

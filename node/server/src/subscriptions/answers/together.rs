@@ -1,14 +1,10 @@
-//! Sends a client the answers of several getters of one object so that they all come from the same
-//! state. Without that, the client could display, say, a new list beside an old total.
+//! Sends a client the answers of a [`Group`], several getters of one object, so that they all come
+//! from the same state. Without that, the client could display, say, a new list beside an old
+//! total.
 //!
-//! A [`Group`] is one connection's subscriptions to one object, and each subscription is a
-//! *member*. A member gets its answers from a *watch*, which reruns one getter for all its
-//! subscribers. A `Run` holds one such answer and identifies its state, by the ordinal of the last
-//! operation.
-//!
-//! Watches are shared among clients, so each runs at its own pace and never waits for a group. When
-//! one watch has a new answer, the group waits for every other watch whose getter has read data
-//! that has changed too. Usually all answers are then valid in one state.
+//! [Watches](crate::live::watches) are shared among clients, so each runs at its own pace and never
+//! waits for a group. When one watch has a new answer, the group waits for every other watch whose
+//! getter has read data that has changed too. Usually all answers are then valid in one state.
 //!
 //! If the object changes faster than its getters run, the watches may never have answers from the
 //! same state. The group then runs the getters itself on a single state, and charges its client for
@@ -18,7 +14,7 @@ use super::{Answers, is_same, next_version};
 use crate::forwarder::Request;
 use crate::live::Query;
 use crate::live::groups::Run;
-use crate::live::groups::{Group, Member};
+use crate::live::groups::{Group, Subscriber};
 use crate::majority;
 use crate::{context, lock};
 use smt_api::error::RpcError;
@@ -34,24 +30,24 @@ use tokio::time::{sleep, timeout};
 /// answers in memory, and from waiting forever for a false ordinal reported by a faulty replica.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Pause after a group has failed to run its getters.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 impl Answers {
-    /// Sends the group's answers whenever a member has a new one, until the future is dropped. It
-    /// must run with the task-local context of the group's client, so that this client is charged
-    /// for the CPU time.
+    /// Sends the group's answers whenever a subscriber has a new one, until the future is dropped.
+    /// It must run with the task-local context of the group's client, so that this client is
+    /// charged for the CPU time.
     pub(super) async fn serve_group(&self, group: &Group) {
         let mut after = 0;
         loop {
             group.has_unsent.notified().await;
-            // Skip members that have no first answer yet. Their client displays nothing for them,
-            // so the others need not wait.
-            let with_run =
-                |member: &Arc<Member>| Some((member.clone(), lock(&member.state).run.clone()?));
-            let runs: Vec<_> = lock(&group.members).iter().filter_map(with_run).collect();
-            // A group with a single member is not charged, because it only passes on an answer for
-            // which its watch has already paid.
+            // Skip subscribers that have no first answer yet. Their client displays nothing for
+            // them, so the others need not wait.
+            let with_run = |subscriber: &Arc<Subscriber>| {
+                Some((subscriber.clone(), lock(&subscriber.state).run.clone()?))
+            };
+            let runs: Vec<_> = lock(&group.subscribers).iter().filter_map(with_run).collect();
+            // A group with a single subscriber is not charged, because it only passes on an answer
+            // for which its watch has already paid.
             let payer = if runs.len() > 1 { context::payer() } else { Default::default() };
             match timeout(
                 ATTEMPT_TIMEOUT,
@@ -65,24 +61,23 @@ impl Answers {
         }
     }
 
-    /// Sends the members' answers in one common state, which is not older than the ordinal `after`.
-    /// Returns that state's ordinal, or `None` if the caller should try again.
+    /// Sends the subscribers' answers in one common state, which is not older than the ordinal
+    /// `after`. Returns that state's ordinal, or `None` if the caller should try again.
     async fn send_together(
         &self,
         group: &Group,
-        mut runs: Vec<(Arc<Member>, Arc<Run>)>,
+        mut runs: Vec<(Arc<Subscriber>, Arc<Run>)>,
         after: u64,
     ) -> Option<u64> {
         let newest =
             |runs: &[(_, Arc<Run>)]| runs.iter().map(|(_, run)| run.ordinal).fold(after, u64::max);
         let wanted = newest(&runs);
-        // Wait until each member has an answer that is valid at `wanted`, or comes from a later
+        // Wait until each subscriber has an answer that is valid at `wanted`, or comes from a later
         // state.
-        for (member, run) in &mut runs {
+        for (subscriber, run) in &mut runs {
             while run.ordinal < wanted && !run.holds_at(wanted).await {
-                let next = lock(&member.state).run.clone()?;
+                let next = lock(&subscriber.state).run.clone()?;
                 if Arc::ptr_eq(&std::mem::replace(run, next), run) {
-                    // The member has no newer run yet. Wait until any member's getter has run.
                     group.ran.notified().await;
                 }
             }
@@ -95,37 +90,33 @@ impl Answers {
             group.has_unsent.notify_one();
         }
         let mut changes = Vec::new();
-        for (index, (member, run)) in runs.iter().enumerate() {
+        for (index, (subscriber, run)) in runs.iter().enumerate() {
             let mut version = own.remove(&index).unwrap_or_else(|| run.version.clone());
             if runs.len() > 1 {
-                version = prepare(member, version).await;
+                version = prepare(subscriber, version).await;
             }
-            // A member `lacks` an answer that differs from the last one sent to its client.
-            changes.extend(member.lacks(&version).then_some((member, version)));
+            changes.extend(subscriber.lacks(&version).then_some((subscriber, version)));
         }
-        // Answers that are sent while this lock is held reach the client together, as one change.
-        let _together = runs.first().map(|(member, _)| member.sink.outlet().lock());
-        for (member, version) in changes {
-            member.sink.send_answer(ordinal, version.clone());
-            lock(&member.state).sent = Some(version);
+        let _together = runs.first().map(|(subscriber, _)| subscriber.sink.outlet().lock());
+        for (subscriber, version) in changes {
+            subscriber.sink.send_answer(ordinal, version.clone());
+            lock(&subscriber.state).sent = Some(version);
         }
         Some(ordinal)
     }
 
-    /// Finds a state at or after `ordinal` in which all members' answers are known, running getters
-    /// if necessary. Returns that state's ordinal, and the answers that replace outdated runs, by
-    /// their index in `runs`.
+    /// Finds a state at or after `ordinal` in which all subscribers' answers are known, running
+    /// getters if necessary. Returns that state's ordinal, and the answers that replace outdated
+    /// runs, by their index in `runs`.
     async fn find_common_state(
         &self,
-        runs: &[(Arc<Member>, Arc<Run>)],
+        runs: &[(Arc<Subscriber>, Arc<Run>)],
         mut ordinal: u64,
     ) -> Option<(u64, BTreeMap<usize, Arc<Version>>)> {
         let mut own = BTreeMap::new();
         loop {
             let mut stale = BTreeSet::new();
             for (index, (_, run)) in runs.iter().enumerate() {
-                // A run holds at an ordinal if nothing that its getter has read has changed by
-                // then.
                 stale.extend((!run.holds_at(ordinal).await).then_some(index));
             }
             if stale.iter().all(|index| own.contains_key(index)) {
@@ -134,11 +125,11 @@ impl Answers {
             }
             // The first iteration runs only the getters whose answers are changing. The second runs
             // all of them, so a third is never needed.
-            let chosen = runs.iter().enumerate().filter(|(index, (member, run))| {
-                !own.is_empty() || stale.contains(index) || member.lacks(&run.version)
+            let chosen = runs.iter().enumerate().filter(|(index, (subscriber, run))| {
+                !own.is_empty() || stale.contains(index) || subscriber.lacks(&run.version)
             });
             let (indexes, queries): (Vec<_>, Vec<_>) =
-                chosen.map(|(index, (member, _))| (index, member.query.clone())).unzip();
+                chosen.map(|(index, (subscriber, _))| (index, subscriber.query.clone())).unzip();
             let found = self.run_getters(&queries, ordinal).await.ok();
             let Some(found) = found
                 .filter(|found| found.ordinal >= ordinal && found.outcomes.len() == queries.len())
@@ -154,9 +145,6 @@ impl Answers {
         }
     }
 
-    /// Runs several getters of one object on a single state that is not older than the ordinal
-    /// `after`. They run here if this node is a replica of the object's shard, and remotely
-    /// otherwise.
     async fn run_getters(
         &self,
         queries: &[Arc<Query>],
@@ -186,24 +174,26 @@ impl Answers {
     }
 }
 
-/// Prepares `version`, a getter's answer, for sending to `member`, and charges the member for its
-/// memory.
+/// Prepares `version`, a getter's answer, for sending to `subscriber`, and charges the subscriber
+/// for its memory.
 ///
-/// The returned answer has a *patch*, its difference from the answer that the member's client
-/// received last. The watch has computed a patch too, but that may not apply, because this client
-/// may have skipped some answers.
-async fn prepare(member: &Member, version: Arc<Version>) -> Arc<Version> {
-    if lock(&member.state).charge.as_ref().is_none_or(|charge| charge.bytes() < version.bytes()) {
-        let charge = member.sink.hold(version.bytes());
-        lock(&member.state).charge = charge;
+/// The returned answer has a [patch](smt_types::patch) against the answer that the subscriber's
+/// client received last. The watch has computed a patch too, but that may not apply, because this
+/// client may have skipped some answers.
+async fn prepare(subscriber: &Subscriber, version: Arc<Version>) -> Arc<Version> {
+    if lock(&subscriber.state).charge.as_ref().is_none_or(|charge| charge.bytes() < version.bytes())
+    {
+        let charge = subscriber.sink.hold(version.bytes());
+        lock(&subscriber.state).charge = charge;
     }
-    let sent = lock(&member.state).sent.clone();
+    let sent = lock(&subscriber.state).sent.clone();
     match sent {
         Some(sent) if sent.number == version.number || is_same(&sent.outcome, &version.outcome) => {
             sent
         }
         Some(sent) if version.patch.as_ref().is_none_or(|(base, _)| *base != sent.number) => {
-            let patched = next_version(&member.query, Some(sent), version.outcome.clone()).await;
+            let patched =
+                next_version(&subscriber.query, Some(sent), version.outcome.clone()).await;
             Arc::new(Version { number: version.number, ..patched })
         }
         _ => version,

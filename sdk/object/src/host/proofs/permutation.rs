@@ -1,7 +1,7 @@
 //! The Poseidon hash with circom's parameters, for the unit tests of programs.
 //!
-//! The constants depend on the *width* of the hash's state, which is the number of inputs plus one.
-//! A table of all constants would take long to compile. So they are generated when a width is first
+//! The constants depend on the width of the hash's state, which is the number of inputs plus one. A
+//! table of all constants would take long to compile. So they are generated when a width is first
 //! used, with the Grain linear-feedback shift register (LFSR) that the paper specifies. Source:
 //! Grassi et al., "Poseidon" (2021), appendix E.
 
@@ -107,7 +107,6 @@ impl Grain {
         self.0 = (self.0 >> 1) | (u128::from(bit) << 79);
     }
 
-    /// Shifts the register once, and returns the new bit, which is the XOR of the tapped bits.
     fn step(&mut self) -> bool {
         const TAPS: u128 = (1 << 62) | (1 << 51) | (1 << 38) | (1 << 23) | (1 << 13) | 1;
         let bit = (self.0 & TAPS).count_ones() & 1 == 1;

@@ -1,10 +1,8 @@
-//! Multiplication mod p = 2²⁵⁵ − 19 with the 52-bit multiply-add of AVX-512 IFMA. `field.rs` uses
-//! it for ed25519 verification if the processor has these instructions.
+//! Multiplication mod p = 2²⁵⁵ − 19 with the 52-bit multiply-add of AVX-512 IFMA.
 //!
-//! A `Field` holds eight elements, one in each vector lane. An element has five limbs in base 2⁵¹.
-//! A limb can slightly exceed 51 bits, but is below 2⁵¹ + 2¹⁵ (`LIMB_MAX`).
+//! A [`Field`] element has five limbs in base 2⁵¹, each below 2⁵¹ + 2¹⁵ (`LIMB_MAX`).
 //!
-//! The method is schoolbook multiplication, in which *column* k sums everything of weight 2⁵¹ᵏ. The
+//! The method is schoolbook multiplication, in which column k sums everything of weight 2⁵¹ᵏ. The
 //! instructions split the product of limbs i and j at bit 52, into a low and a high half. The low
 //! half goes to column i + j. The high half goes to the next column, and is doubled because 2⁵² =
 //! 2·2⁵¹.
@@ -61,11 +59,9 @@ pub(super) fn fold(low: [__m512i; 9], high: [__m512i; 9]) -> Field {
         let nineteen = _mm512_add_epi64(three, _mm512_slli_epi64::<4>(above));
         limbs[k] = _mm512_add_epi64(columns[k], nineteen);
     }
-    // Propagate the carries, so that each limb is at most `LIMB_MAX` again.
     reduce(limbs)
 }
 
-/// Multiplies `a` by `b` mod p, using all 25 products of their limbs.
 #[target_feature(enable = "avx512f,avx512ifma")]
 pub(super) fn mul(a: &Field, b: &Field) -> Field {
     let mut low = [_mm512_setzero_si512(); 9];
@@ -103,7 +99,6 @@ fn square(x: &Field) -> Field {
     fold(low, high)
 }
 
-/// Squares `x` repeatedly, which gives x^(2^`times`).
 #[target_feature(enable = "avx512f,avx512ifma")]
 pub(super) fn square_times(x: &Field, times: u32) -> Field {
     let mut x = *x;

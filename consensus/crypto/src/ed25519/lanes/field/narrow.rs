@@ -1,14 +1,14 @@
-//! Multiplication mod p = 2²⁵⁵ − 19 with the 32-bit multiplier of AVX-512. `field.rs` uses it for
-//! ed25519 verification on processors that lack IFMA, the 52-bit multiply-add.
+//! Multiplication mod p = 2²⁵⁵ − 19 with the 32-bit multiplier of AVX-512, for processors that lack
+//! IFMA.
 //!
-//! A `Field` holds eight elements, one in each vector lane. An element has five limbs of about 51
-//! bits, which are too wide for the multiplier. So each limb is split into two *digits*, of 26 and
-//! of about 25 bits, and digit i has the weight 2^⌈25.5·i⌉. This is the radix 2^25.5 of Bernstein,
-//! "Curve25519: new Diffie-Hellman speed records", PKC 2006.
+//! A [`Field`] element has five limbs of about 51 bits, which are too wide for the multiplier. So
+//! each limb is split into two digits, of 26 and of about 25 bits, and digit i has the weight
+//! 2^⌈25.5·i⌉. This is the radix 2^25.5 of Bernstein, "Curve25519: new Diffie-Hellman speed
+//! records", PKC 2006.
 //!
-//! The products are summed in ten *columns*. The product of digits i and j goes to column (i + j)
-//! mod 10. It counts twice if i and j are both odd, since both weights were rounded up. It counts
-//! 19 times if i + j ≥ 10, since 2²⁵⁵ = 19 mod p.
+//! The products are summed in ten columns. The product of digits i and j goes to column (i + j) mod
+//! 10. It counts twice if i and j are both odd, since both weights were rounded up. It counts 19
+//! times if i + j ≥ 10, since 2²⁵⁵ = 19 mod p.
 
 use super::{Field, LIMB_MAX, add_19_times, reduce, splat};
 use core::arch::x86_64::{
@@ -37,8 +37,6 @@ const _: () = {
     }
 };
 
-/// Returns how often the product of digits `i` and `j` is doubled: once if both indices are odd,
-/// otherwise not at all.
 const fn doublings(i: usize, j: usize) -> u64 {
     (i & j & 1) as u64
 }
@@ -50,7 +48,6 @@ macro_rules! each_digit {
     ($i:ident, $body:expr, $($number:literal)*) => {{ $({ let $i: usize = $number; $body; })* }};
 }
 
-/// Splits each limb into its low 26 bits and the rest.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn digits(Field(limbs): &Field) -> [__m512i; 10] {
@@ -90,11 +87,9 @@ fn fold(columns: &[__m512i; 10]) -> Field {
         let carry = _mm512_srli_epi64::<25>(columns[(2 * k + 9) % 10]);
         limbs[k] = if k == 0 { add_19_times(kept, carry) } else { _mm512_add_epi64(kept, carry) };
     }
-    // Propagate the remaining carries, so that each limb has about 51 bits again.
     reduce(limbs)
 }
 
-/// Multiplies `a` by `b`, using 100 products of digits.
 #[target_feature(enable = "avx512f")]
 pub(super) fn mul(a: &Field, b: &Field) -> Field {
     let (a, b, mut columns) = (digits(a), digits(b), [_mm512_setzero_si512(); 10]);
@@ -113,7 +108,6 @@ fn square(a: &Field) -> Field {
     fold(&columns)
 }
 
-/// Squares `x` repeatedly, which gives x^(2^`times`).
 #[target_feature(enable = "avx512f")]
 pub(super) fn square_times(x: &Field, times: u32) -> Field {
     let mut x = *x;

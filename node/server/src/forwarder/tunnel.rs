@@ -1,18 +1,17 @@
-//! Carries the calls that this node forwards to one replica, and brings their answers back. One
-//! network request carries many calls, and its response carries whichever answers are ready.
-//! [`forwarded`] describes the protocol.
+//! Carries the calls that this node forwards to one replica, and brings their answers back, by the
+//! protocol of [`forwarded`].
 //!
-//! The replica does not rate-limit this node's clients, so the link limits their use of the
+//! The replica does not rate-limit this node's clients, so the tunnel limits their use of the
 //! replica's memory and CPU time.
 //!
 //! **Memory.** The replica keeps a call in memory until it has answered. For that long, the call
-//! counts against its client's share of the link's memory limit, even if the client has
+//! counts against its client's share of the tunnel's memory limit, even if the client has
 //! disconnected.
 //!
 //! **CPU time.** Each answer reports the CPU time used, which is then charged to the client. But a
-//! client could send many expensive *queries* (read-only calls) before the first charge arrives. So
-//! each query needs one of the client's few permits, called *turns*. Further queries wait here, and
-//! are refused if the earlier queries have exceeded the client's rate limit.
+//! client could send many expensive queries before the first charge arrives. So each query needs
+//! one of the client's few permits. Further queries wait here, and are refused if the earlier
+//! queries have exceeded the client's rate limit.
 
 use crate::clients::{Budget, Payer};
 use crate::context::{self, after};
@@ -61,55 +60,49 @@ const ENVELOPE_BYTES: usize = 128;
 /// replica reports the time, and the replica may be faulty.
 const SPENT_MAX: Duration = Duration::from_millis(100);
 
-/// The channel that carries this node's forwarded calls to one replica.
-pub(super) struct Link {
-    /// The queue of calls for the link's task. The channel is unbounded, but `memory` limits what
-    /// is put into it.
+/// A *tunnel* carries this node's forwarded calls to one replica. Its task ends when it is dropped
+/// or this node stops.
+pub(super) struct Tunnel {
+    /// The channel is unbounded, but `memory` limits what is put into it.
     calls: mpsc::UnboundedSender<(Call, Pending)>,
-    /// Limits the memory of all unanswered calls.
     memory: Arc<Memory>,
-    /// The memory account for calls that the node makes for itself.
     own: Share,
-    /// The turns of each client, by its IP network and the kind of work (calls or subscriptions).
-    turns: Mutex<HashMap<(IpNet, Budget), Arc<Semaphore>>>,
+    /// The permits of each client, by its IP network and the kind of work (calls or subscriptions).
+    permits: Mutex<HashMap<(IpNet, Budget), Arc<Semaphore>>>,
 }
 
-/// A call that has no answer yet.
 struct Pending {
     reply: oneshot::Sender<Answer>,
     deadline: Instant,
-    /// The party that is charged for the call's CPU time.
     payer: Payer,
-    /// When the call was queued.
     since: Instant,
-    /// The call's memory reservation, which is released on drop.
     _charge: Charge,
-    _turn: Option<OwnedSemaphorePermit>,
+    _permit: Option<OwnedSemaphorePermit>,
 }
 
-impl Link {
-    /// Spawns the link's task, which ends when the link is dropped or this node stops.
-    pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Link {
+impl Tunnel {
+    pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Tunnel {
         let (calls, queued) = mpsc::unbounded_channel();
         handle.spawn(run(handle.swarm().clone(), peer, queued));
         // The 0 replaces the connections' guarantees by a reserve for clients that hold little.
         let memory = Memory::new(MEMORY_BYTES, 0);
-        Link { calls, own: Share::of(&memory), memory, turns: Mutex::default() }
+        Tunnel { calls, own: Share::of(&memory), memory, permits: Mutex::default() }
     }
 
-    /// Waits until the client of the current request has a free turn, and returns the turn. Returns
-    /// `None` for the node's own queries and for clients without limits, which need no turn.
+    /// Waits until the client of the current request has a free permit, and returns the permit.
+    /// Returns `None` for the node's own queries and for clients without limits, which need no
+    /// permit.
     ///
     /// # Errors
-    /// `overloaded` if no turn is free by the deadline, and `rate_limited` if the client has used
+    /// `overloaded` if no permit is free by the deadline, and `rate_limited` if the client has used
     /// too much CPU time.
-    pub(super) async fn await_turn(
+    pub(super) async fn await_permit(
         &self,
         deadline: Instant,
     ) -> Result<Option<OwnedSemaphorePermit>, RpcError> {
         let payer = context::payer();
         let Some(account) = payer.account() else { return Ok(None) };
-        let turn = timeout_at(deadline, self.turns_of(account).acquire_owned()).await;
+        let permit = timeout_at(deadline, self.permits_of(account).acquire_owned()).await;
         let busy = || {
             RpcError::new(
                 ErrorKind::Overloaded,
@@ -117,34 +110,33 @@ impl Link {
             )
         };
         payer.check()?;
-        Ok(turn.map_err(|_| busy())?.ok())
+        Ok(permit.map_err(|_| busy())?.ok())
     }
 
-    /// Returns the semaphore with a client's turns, and creates it if necessary.
-    fn turns_of(&self, account: (IpNet, Budget)) -> Arc<Semaphore> {
-        let mut turns = lock(&self.turns);
-        if turns.len() == turns.capacity() {
+    fn permits_of(&self, account: (IpNet, Budget)) -> Arc<Semaphore> {
+        let mut permits = lock(&self.permits);
+        if permits.len() == permits.capacity() {
             // Remove idle clients before the table has to grow. Reserving spare room afterwards
             // keeps this scan rare.
-            turns.retain(|_, turns| Arc::strong_count(turns) > 1);
-            let busy = turns.len();
-            turns.reserve(busy);
+            permits.retain(|_, permits| Arc::strong_count(permits) > 1);
+            let busy = permits.len();
+            permits.reserve(busy);
         }
-        turns.entry(account).or_insert_with(|| Arc::new(Semaphore::new(QUERIES_MAX))).clone()
+        permits.entry(account).or_insert_with(|| Arc::new(Semaphore::new(QUERIES_MAX))).clone()
     }
 
     /// Queues a call on behalf of the running request, and returns the receiver for its answer. The
-    /// call keeps its `turn` until it is answered. The receiver fails if the answer is lost.
+    /// call keeps its `permit` until it is answered. The receiver fails if the answer is lost.
     ///
     /// # Errors
-    /// `overloaded` if the client's calls fill its share of the link's memory, and `body_too_large`
-    /// if the call does not fit into a network request.
+    /// `overloaded` if the client's calls fill its share of the tunnel's memory, and
+    /// `body_too_large` if the call does not fit into a network request.
     pub(super) fn enqueue(
         &self,
         method: &str,
         params: Vec<u8>,
         deadline: Instant,
-        turn: Option<OwnedSemaphorePermit>,
+        permit: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Answer>, RpcError> {
         if params.len().saturating_add(ENVELOPE_BYTES) > REQUEST_BYTES_MAX {
             let text = format!(
@@ -154,7 +146,6 @@ impl Link {
             return Err(RpcError::new(ErrorKind::BodyTooLarge, text));
         }
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
-        // Find the client's share of this link's memory limit.
         let share = payer
             .client()
             .map_or_else(|| self.own.clone(), |client| client.memory.within(&self.memory));
@@ -164,7 +155,6 @@ impl Link {
             u32::try_from(share.held().div_ceil(CALL_BYTES).saturating_add(1)).unwrap_or(u32::MAX);
         // The replica learns a pseudonym for the client's IP network, and the client's login.
         let (client, viewer) = (payer.widest_party(), context::viewer());
-        // `next_request` fills in the id and the timeout when the call is sent.
         let call =
             Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, load, client, viewer };
         let pending = Pending {
@@ -173,7 +163,7 @@ impl Link {
             payer,
             since: Instant::now(),
             _charge: share.take(call.held_bytes())?,
-            _turn: turn,
+            _permit: permit,
         };
         // If the task has ended, dropping the call fails the receiver.
         drop(self.calls.send((call, pending)));
@@ -181,19 +171,16 @@ impl Link {
     }
 }
 
-/// The unanswered calls of a link.
 struct Calls {
     unsent: Queue<(Call, Pending)>,
     sent: HashMap<u64, Pending>,
     /// The counter for call ids. It starts at a random value, so that answers to calls from before
     /// a restart of this node match no new call.
     next_id: u64,
-    /// When to check `sent` for overdue calls again.
     next_sweep: Instant,
 }
 
-/// Runs the link's task until the link is dropped. Sends the queued calls to `peer`, and keeps a
-/// request open while any call awaits its answer.
+/// Sends the queued calls to `peer`, and keeps a request open while any call awaits its answer.
 async fn run(
     swarm: SwarmHandle,
     peer: PeerId,
@@ -214,7 +201,6 @@ async fn run(
         }
         tokio::select! {
             count = queued.recv_many(&mut new, CALLS_MAX) => {
-                // The channel is closed, so the link has been dropped.
                 if count == 0 {
                     return;
                 }
@@ -237,8 +223,6 @@ async fn run(
 }
 
 impl Calls {
-    /// Takes the calls for the next request from the queue, and gives each an id. Calls for which
-    /// nobody waits any more are dropped.
     fn next_request(&mut self) -> Vec<Call> {
         let taken = self.unsent.take(REQUEST_BYTES_MAX, CALLS_MAX);
         let wanted = taken.into_iter().filter(|(_, pending)| !pending.reply.is_closed());
@@ -255,12 +239,11 @@ impl Calls {
         numbered.collect()
     }
 
-    /// Passes each answer to its caller, and charges the caller for the replica's CPU time.
     fn deliver(&mut self, answers: Vec<Answer>) {
         for answer in answers {
-            // Binding `_turn` keeps the turn until the client has been charged, so that its next
-            // query sees the charge.
-            let Some(Pending { reply, payer, since, _turn, .. }) = self.sent.remove(&answer.id)
+            // Binding `_permit` keeps the permit until the client has been charged, so that its
+            // next query sees the charge.
+            let Some(Pending { reply, payer, since, _permit, .. }) = self.sent.remove(&answer.id)
             else {
                 continue;
             };

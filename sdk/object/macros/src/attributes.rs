@@ -1,10 +1,8 @@
-//! Parses *marks* for the macro `#[shared_object]`. A mark is an attribute such as `#[getter(1)]`
-//! or `#[init]`, which exposes a method of a program. The number is the method's *id*, by which
-//! calls refer to it.
+//! Parses the attributes that expose a program's methods, such as `#[getter(1)]` or `#[init]`.
 //!
-//! A method may be under `#[cfg]`, and a mark may be inside `#[cfg_attr]`. The macro cannot
-//! evaluate these conditions. So each mark records its condition, and the code that is generated
-//! for the mark is put under the same condition.
+//! A method may be under `#[cfg]`, and an attribute may be inside `#[cfg_attr]`. The macro cannot
+//! evaluate these conditions. So each attribute records its condition, and the code that is
+//! generated for it is put under the same condition.
 
 use proc_macro2::TokenStream as Tokens;
 use quote::{ToTokens, quote};
@@ -12,13 +10,11 @@ use syn::parse::ParseStream;
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Error, Ident, ImplItemFn, LitBool, LitInt, Meta, Result, Token};
 
-/// The marks that require a method id.
 const WITH_ID: [&str; 4] = ["getter", "mutator", "receiver", "reply"];
-/// The marks of methods that run when an object is created or a user joins or leaves. They have no
-/// id.
+/// The attributes of methods that run when an object is created or a user joins or leaves.
 const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
 
-/// The marks of the mutators that assets call, with the ids of `assets::Receiver`.
+/// The attributes of the mutators that assets call, with the ids of `assets::Receiver`.
 const ASSET_RECEIVERS: [(&str, u32); 3] =
     [("token_receiver", 1000), ("inscription_receiver", 1001), ("asset_returned", 1002)];
 
@@ -28,17 +24,15 @@ const OPTIONS: [&str; 2] = ["payable", "caller_pays"];
 /// The lowest of the method ids that are reserved for the SDK.
 const FIRST_RESERVED: u32 = 0xFFFF_FF00;
 
-/// One mark on a method.
-pub(crate) struct Mark {
-    /// The attribute's name.
+/// An attribute that exposes a method.
+pub(crate) struct MethodAttribute {
     pub(crate) kind: &'static str,
-    /// The whole attribute, with its arguments.
     pub(crate) meta: Meta,
-    /// The `#[cfg]` predicate under which the mark applies.
+    /// The `#[cfg]` predicate under which the attribute applies.
     pub(crate) condition: Tokens,
 }
 
-impl Mark {
+impl MethodAttribute {
     /// Returns the kind of the method in the program's description.
     pub(crate) fn described_kind(&self) -> &'static str {
         if self.asset_receiver().is_some() { "mutator" } else { self.kind }
@@ -56,7 +50,6 @@ impl Mark {
             || self.arguments().is_ok_and(|(_, words)| words.iter().any(|word| word == option))
     }
 
-    /// Parses the mark's arguments: the id, and the words after it.
     fn arguments(&self) -> Result<(u32, Punctuated<Ident, Token![,]>)> {
         self.meta.require_list()?.parse_args_with(|input: ParseStream| {
             let id = input.parse::<LitInt>()?.base10_parse()?;
@@ -67,7 +60,7 @@ impl Mark {
         })
     }
 
-    /// Validates the mark's arguments, and returns the method's id, or `None` for a mark in
+    /// Validates the arguments, and returns the method's id, or `None` for an attribute in
     /// `WITHOUT_ID`. Only a mutator can have options, and not the one with id 0, which is for
     /// upgrades.
     pub(crate) fn id(&self) -> Result<Option<u32>> {
@@ -109,10 +102,10 @@ pub(crate) fn condition(attributes: &[Attribute]) -> Tokens {
     quote!(all(#(#predicates),*))
 }
 
-/// Removes the marks from a method, and returns them. If a `#[cfg_attr]` contains both marks and
-/// other attributes, the other attributes stay on the method under the same condition.
-pub(crate) fn take(method: &mut ImplItemFn) -> Vec<Mark> {
-    let (compiled, mut marks) = (condition(&method.attrs), Vec::new());
+/// Removes the attributes that expose a method, and returns them. If a `#[cfg_attr]` also contains
+/// other attributes, those stay on the method under the same condition.
+pub(crate) fn take(method: &mut ImplItemFn) -> Vec<MethodAttribute> {
+    let (compiled, mut taken) = (condition(&method.attrs), Vec::new());
     for attribute in std::mem::take(&mut method.attrs) {
         let parts = unfold(&attribute.meta, compiled.clone());
         if parts.iter().all(|(meta, _)| kind(meta).is_none()) {
@@ -121,15 +114,15 @@ pub(crate) fn take(method: &mut ImplItemFn) -> Vec<Mark> {
         }
         for (meta, condition) in parts {
             match kind(&meta) {
-                Some(kind) => marks.push(Mark { kind, meta, condition }),
+                Some(kind) => taken.push(MethodAttribute { kind, meta, condition }),
                 None => method.attrs.push(syn::parse_quote!(#[cfg_attr(#condition, #meta)])),
             }
         }
     }
-    marks
+    taken
 }
 
-/// Returns the mark's name if the attribute is a mark, with or without the prefix `smt_object::`.
+/// Returns the attribute's name if it exposes a method, with or without the prefix `smt_object::`.
 fn kind(meta: &Meta) -> Option<&'static str> {
     let path = meta.path();
     let written = quote!(#path).to_string().replace(' ', "");

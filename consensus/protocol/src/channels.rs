@@ -1,14 +1,14 @@
 //! Sends, receives and verifies the credits between adjacent shards, and chooses the credits that
 //! the next cut consumes (protocol.md 4.7).
 //!
-//! A *source* shard numbers its credits for each *destination* shard, and packs them into parcels
-//! that form a hash chain. A position in the chain is a *count*, the number of credits so far. A
-//! *point* is a count together with the chain's digest there. Our *cursor* is the point up to which
-//! our cuts have consumed the chain.
+//! A source shard numbers its credits for each destination shard, and packs them into [`Parcel`]s
+//! that form a hash chain. A position in the chain is a count, the number of credits so far. A
+//! [point](SourceCount) is a count together with the chain's digest there. Our cursor is the point
+//! up to which our cuts have consumed the [`Channel`].
 //!
 //! Credits usually travel like this, without any gossip:
 //!
-//! 1. A cut of the source adds credits to a channel. The cut's header *lists* that channel: it
+//! 1. A cut of the source adds credits to a channel. The cut's header lists that channel: it
 //!    commits to the count, the sum of money and the chain's digest.
 //! 2. Each replica of the source sends the certified header and the credits to its partner in the
 //!    destination, which verifies the credits against the header.
@@ -23,8 +23,6 @@
 //! gets until it has executed a cut, so that the credits which it has reported or voted for stay
 //! available. If a cut names another chain, the replica fetches that chain from its peers, without
 //! a header.
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 mod inbox;
 
@@ -48,7 +46,6 @@ use std::collections::BTreeMap;
 /// consumed in the second of these epochs.
 const ACK_WAIT_EPOCHS: u64 = 3;
 
-/// The credits of one source that the cut in progress names.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Named {
     pub(crate) point: SourceCount,
@@ -62,18 +59,14 @@ pub(crate) struct Named {
 /// The credits of one source that the next cut could consume.
 pub(crate) struct Offer<'a> {
     inbox: &'a Inbox,
-    /// The count up to which the next cut could consume credits, or `None` if it could consume
-    /// none.
     last: Option<u64>,
 }
 
 impl Offer<'_> {
-    /// Returns the channel's count after all offered credits, or `None` if there are none.
     pub(crate) fn last(&self) -> Option<u64> {
         self.last
     }
 
-    /// Returns whether the offered credits include `point`.
     pub(crate) fn has(&self, point: &SourceCount) -> bool {
         Some(point.count) <= self.last && self.inbox.holds(point)
     }
@@ -83,25 +76,20 @@ impl Offer<'_> {
 #[derive(Clone, Copy, Debug, Default)]
 struct SentHeader {
     epoch: Epoch,
-    /// The number of credits that we had sent to that shard as of this header.
+    /// The number of credits that we had sent as of this header.
     sent: u64,
-    /// When the header was certified, or when this replica started.
     at: u64,
 }
 
 /// The state of this shard's channels with all adjacent shards.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Links {
-    /// The incoming credits of each adjacent shard.
+pub(crate) struct Channels {
     inboxes: BTreeMap<ShardAddress, Inbox>,
-    /// For each adjacent shard, our newest certified header that changed a channel with it.
     sent_headers: BTreeMap<ShardAddress, SentHeader>,
-    /// The headers that this replica has received from other shards.
     pub(crate) remote_headers: RemoteHeaders,
 }
 
-/// Returns how many credits one cut may consume from `source`. Once a cut has this many, it takes
-/// no further parcel from that source.
+/// Returns how many credits one cut may consume from `source`.
 fn source_limit(cx: &Cx<'_>, source: ShardAddress) -> u64 {
     cx.id.network.routes.share(source, cx.me().shard, cx.id.params.cut_credits)
 }
@@ -136,22 +124,18 @@ fn is_adoptable(cx: &Cx<'_>, stamp: Stamp) -> bool {
 /// catch up. They wait only if the stamp is slightly ahead. A stamp that is further ahead comes
 /// from a wrong clock, so it is ignored and the credits are consumed at once.
 fn is_early(cx: &Cx<'_>, stamp: Stamp) -> bool {
-    // `Limit::Vote` allows a stamp to be twice as far ahead as `Limit::Merge` does.
     !is_adoptable(cx, stamp)
         && (cx.clocks.check(cx.now, Limit::Vote, stamp).is_some()
             || planted(Bug::WaitForSourceClock))
 }
 
-impl Links {
-    /// Returns the credits that the next cut could consume, whether they are for this shard or are
-    /// to be relayed.
+impl Channels {
     pub(crate) fn unconsumed(&self) -> impl Iterator<Item = &Credit> + '_ {
         self.inboxes.values().flat_map(Inbox::held).flat_map(Parcel::credits)
     }
 
     /// Returns the points up to which this replica offers to consume credits in the next cut, in
-    /// ascending order of source. Reports and proposals list these points. `supply` is the money
-    /// that the shard holds.
+    /// ascending order of source. `supply` is the money that the shard holds.
     ///
     /// A source's credits are available if a header proves them, and they are within the cut's
     /// limits on credits and on money. `choose` picks the count up to which to consume them, or
@@ -173,7 +157,6 @@ impl Links {
         sources.rotate_left(usize::try_from(turn).unwrap_or(0));
         let mut room = receivable_max(cx, supply);
         let name = |(source, inbox): (&ShardAddress, &Inbox)| {
-            // `proven` is the highest count under a header that need not wait for our clock.
             let (cursor, proven) = (inbox.cursor(), inbox.proven(|stamp| !is_early(cx, stamp))?);
             let share_end = cursor.count.saturating_add(source_limit(cx, *source));
             let money = |channel: Channel| channel.sum.saturating_sub(cursor.sum);
@@ -205,13 +188,11 @@ impl Links {
         self.inboxes.get(&point.source).is_some_and(|inbox| inbox.holds(point))
     }
 
-    /// Returns whether this replica has the credits up to `point`, with or without a header of
-    /// their source.
+    /// Like `holds`, but with or without a header.
     pub(crate) fn has_fetched(&self, point: &SourceCount) -> bool {
         self.up_to(point).is_some()
     }
 
-    /// Returns the parcels from our cursor up to `point`, or `None` if some are missing.
     fn up_to(&self, point: &SourceCount) -> Option<impl Iterator<Item = &Parcel>> {
         self.inboxes.get(&point.source)?.up_to(point)
     }
@@ -258,8 +239,6 @@ impl Links {
         (is_adoptable(cx, stamp) && !planted(Bug::ForgetSourceClocks)).then_some(stamp)
     }
 
-    /// Returns the parcels that `value` consumes, by source and oldest first, or `None` if this
-    /// replica lacks some.
     pub(crate) fn credits_of(&self, value: &CutValue) -> Option<Vec<(ShardAddress, Vec<Parcel>)>> {
         value
             .consumed
@@ -268,16 +247,12 @@ impl Links {
             .collect()
     }
 
-    /// Drops the credits that a cut has consumed, after the ledger has executed it. If this replica
-    /// held a different chain than the cut's, our chain is dropped too.
     pub(crate) fn consume(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for (source, inbox) in &mut self.inboxes {
             inbox.consume(cx, value.consumed.iter().find(|point| point.source == *source));
         }
     }
 
-    /// Handles credits that arrive with a certified header of their source. `named` and the result
-    /// are as in `on_chain`.
     pub(crate) fn on_credits(
         &mut self,
         cx: &mut Cx<'_>,
@@ -297,8 +272,7 @@ impl Links {
     /// Handles credits that arrive without a header. They are accepted if their hash chain leads to
     /// a known header, or to a point in `named` that an honest replica has verified.
     ///
-    /// Returns whether any credits were accepted. The cut in progress may have been waiting for
-    /// them.
+    /// Returns whether any credits were accepted.
     pub(crate) fn on_chain(
         &mut self,
         cx: &mut Cx<'_>,
@@ -316,7 +290,6 @@ impl Links {
         {
             is_taken |= inbox.take_vouched(cx, from, &part.parcels, named.point);
         }
-        // Record the reason for the log: we have these credits, or nothing here proves them.
         if !is_taken {
             let is_known =
                 part.parcels.0.last().is_some_and(|last| last.after().count <= inbox.stored());
@@ -325,8 +298,8 @@ impl Links {
         is_taken
     }
 
-    /// Handles a certified header of another shard, which may reveal credits that we lack and
-    /// acknowledge those that we have sent. Returns whether the header was new.
+    /// Records another shard's header, which may reveal credits that we lack and acknowledge ours.
+    /// Returns whether it was new.
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let is_new = self.remote_headers.take(cx, certified);
         if let Some(change) = certified.changes.with(cx.me().shard)
@@ -357,9 +330,7 @@ impl Links {
     /// Answers a request for an acknowledgement: a header which proves that shard `by` has consumed
     /// the credits of shard `of`. Shard `of` has sent `sent` credits so far.
     ///
-    /// If we are in shard `by`, we send our own header, and request the credits if we have not
-    /// consumed them all. If we are in shard `of`, we send the header that we have received from
-    /// `by`.
+    /// A replica of `by` sends its own header, and a replica of `of` the one that it has received.
     pub(crate) fn on_consumed(
         &self,
         cx: &mut Cx<'_>,
@@ -388,8 +359,6 @@ impl Links {
         }
     }
 
-    /// Appends to `missing` the requests for credits that a known header proves or that the cut in
-    /// progress names (`named`), and for overdue acknowledgements.
     pub(crate) fn missing(&self, cx: &Cx<'_>, named: &[Named], missing: &mut Vec<Missing>) {
         for Named { point, by, is_vouched } in named {
             let Some(inbox) = self.inboxes.get(&point.source).filter(|inbox| !inbox.holds(point))
@@ -423,16 +392,14 @@ impl Links {
     }
 
     /// Sends a newly certified header of ours, with any new credits, to each shard whose channel it
-    /// has changed. The recipient there is the replica with our index. This is also how a source
-    /// learns which of its credits we have consumed.
+    /// has changed.
     pub(crate) fn push_credits(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) {
         let epoch = certified.header.epoch;
         for change in certified.changes.0.iter() {
             let before = self.sent_headers.get(&change.peer).copied().unwrap_or_default();
             if epoch <= before.epoch {
                 // This header is older than one that we have already sent to that shard, so skip
-                // it. This happens if a crash lost the header's signatures and a peer has only now
-                // supplied them.
+                // it. That happens if a peer supplies signatures that a crash had lost.
                 continue;
             }
             self.sent_headers
@@ -455,7 +422,6 @@ impl Links {
         }
     }
 
-    /// Restores the inboxes, and the newest headers exchanged with each adjacent shard, at startup.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let here = cx.me().shard;
         self.remote_headers.restore(cx);
@@ -492,8 +458,6 @@ pub fn own_header_for(
         .filter(|certified| certified.changes.with(peer).is_some())
 }
 
-/// Returns where a replica of shard `here` stores the credits from `source` to `destination`: the
-/// column, and the shard in their keys.
 fn storage_of(
     here: ShardAddress,
     source: ShardAddress,
@@ -506,9 +470,7 @@ fn storage_of(
     }
 }
 
-/// Builds the answer of a replica of shard `here` to [`Ask::Chain`]: the parcels from `source` to
-/// `destination` between the counts `first` and `count`. If they do not fit into one message, it
-/// has the last of them. Returns `None` if no stored parcel ends at `count`.
+/// Builds the answer to [`Ask::Chain`].
 pub(crate) fn chain_part(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -521,8 +483,7 @@ pub(crate) fn chain_part(
     Some(Message::Chain(Box::new(ChainPart { source, parcels })))
 }
 
-/// Returns the answer of a replica of shard `here` to [`Ask::Credits`]: its newest header for that
-/// channel, with the last credits that the header proves.
+/// Builds the answer to [`Ask::Credits`].
 pub(crate) fn credits_for(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -536,10 +497,8 @@ pub(crate) fn credits_for(
     Some(with_credits(reader, here, header, destination, first))
 }
 
-/// Builds a message with `header` and the credits that it proves for `destination`, from number
-/// `first` on. If they do not all fit, the message has the last of them, because the receiver
-/// verifies the chain backwards. If this replica, which is in shard `here`, stores none of the
-/// credits, the message has only the header.
+/// If the credits do not all fit, the message has the last of them, because the receiver verifies
+/// the chain backwards.
 fn with_credits(
     reader: &dyn Reader,
     here: ShardAddress,

@@ -1,29 +1,22 @@
-//! Fetches, verifies and stores the credits from one adjacent shard, the *source*, until a cut
-//! consumes them. `Links` keeps one `Inbox` for each source.
-//!
-//! Credits come in parcels that form a hash chain. A position in the chain is a *count*, the number
-//! of credits before it. A *point* is a count together with the chain's digest there. The *cursor*
-//! is the point up to which our cuts have consumed the chain.
+//! Fetches, verifies and stores the credits from one adjacent shard, the source, until a cut
+//! consumes them. See [`crate::channels`] for counts, points and the cursor.
 //!
 //! A certified header of the source proves only the end of the chain. So the chain is fetched and
-//! verified backwards from that end, which is called a *walk*. Each answer to a request brings a
-//! *stretch*, a run of consecutive parcels.
+//! verified backwards from that end, one [`Stretch`] at a time. This is called a *walk*.
 //!
 //! From oldest to newest, the unconsumed credits fall into three groups. All three groups are in
 //! the store, so memory use is bounded however many credits wait.
 //!
-//! 1. The credits that the next cut can consume. These are also *held* in memory. They are read
+//! 1. The credits that the next cut can consume. These are also held in memory. They are read
 //!    forwards from the store, checking that each parcel continues the previous one.
 //! 2. Further credits that a finished walk has verified.
 //! 3. The credits that the current walk has verified so far. They follow after a gap, which the
 //!    walk is closing.
 //!
 //! A cut may also name a point that is not held, for example because a dishonest source has signed
-//! two chains. If an honest replica is known to have verified that point, the point is *vouched*
-//! for and needs no header. A second walk then fetches the credits up to that point, and keeps them
-//! in memory (`Fetched`).
-//!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! two chains. If an honest replica is known to have verified that point, the point is vouched for
+//! and needs no header. A second walk then fetches the credits up to that point, and keeps them in
+//! memory (`Fetched`).
 
 use crate::clocks::Stamp;
 use crate::context::Cx;
@@ -47,7 +40,6 @@ const HEADERS_MAX: usize = 1024;
 /// microseconds.
 const NEXT_STRETCH_US: u64 = 1_000_000;
 
-/// The epoch and stamp of a header of the source.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Proof {
     pub(super) epoch: Epoch,
@@ -63,12 +55,9 @@ impl Proof {
 /// The progress of fetching and verifying a chain from its end backwards.
 #[derive(Clone, Debug)]
 struct Walk {
-    /// The count at the end of the chain.
     end: u64,
-    /// The point down to which the chain is verified. `Descent::take` returns the parcels of a
-    /// stretch that lead up to this point, and moves the point back to their start.
+    /// The point down to which the chain is verified.
     descent: Descent,
-    /// The time until which we wait for the peer that was last asked for the next stretch.
     awaited_until: u64,
 }
 
@@ -77,8 +66,6 @@ impl Walk {
         Walk { end: descent.count, descent, awaited_until: 0 }
     }
 
-    /// Returns the request for the next stretch, or `None` if the walk has come down to the count
-    /// `first`.
     fn ask(&self, source: ShardAddress, first: u64) -> Option<Ask> {
         (self.descent.count > first).then_some(Ask::Chain {
             source,
@@ -87,7 +74,6 @@ impl Walk {
         })
     }
 
-    /// Requests the next stretch from `peer`, which has sent the previous stretch.
     fn continue_with(&mut self, cx: &mut Cx<'_>, peer: NodeId, source: ShardAddress, first: u64) {
         if let Some(ask) = self.ask(source, first) {
             self.awaited_until = cx.now.saturating_add(NEXT_STRETCH_US);
@@ -104,29 +90,24 @@ struct Fetched {
     parcels: VecDeque<Parcel>,
 }
 
-/// What is known of one source's outbox for this shard.
 #[derive(Clone, Debug)]
 pub(super) struct Inbox {
     source: ShardAddress,
-    /// The state of the channel as far as the newest cut has consumed it.
     cursor: Channel,
     /// The parcels that the next cut can consume, oldest first.
     held: VecDeque<Parcel>,
     /// The headers whose credits are all stored, by the number of credits that each proves.
     headers: BTreeMap<u64, Proof>,
-    /// The current walk, and the header from which it started.
     walk: Option<(Walk, Proof)>,
     /// Where the next walk will start: the end of the chain according to the newest header that has
     /// not been walked yet.
     next: Option<(Channel, Proof)>,
     fetched: Option<Fetched>,
-    /// When the walk last stored parcels.
     stored_at: u64,
 }
 
 impl Inbox {
-    /// Reads the inbox of an adjacent shard from the store. A walk that was in progress starts
-    /// over.
+    /// Reads the inbox from the store. A walk that was in progress starts over.
     pub(super) fn restore(cx: &mut Cx<'_>, source: ShardAddress) -> Inbox {
         let (cursor, held, mut headers) =
             (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
@@ -158,7 +139,6 @@ impl Inbox {
         self.cursor
     }
 
-    /// Returns the parcels that the next cut can consume, oldest first.
     pub(super) fn held(&self) -> impl Iterator<Item = &Parcel> {
         self.held.iter()
     }
@@ -169,7 +149,6 @@ impl Inbox {
         self.headers.last_key_value().map_or(0, |(count, _)| *count).max(self.tip().count)
     }
 
-    /// Returns the state of the channel after the last parcel in memory.
     fn tip(&self) -> Channel {
         self.held.back().map_or(self.cursor, Parcel::after)
     }
@@ -179,7 +158,6 @@ impl Inbox {
         self.headers.range(count..).next().map(|(_, proof)| *proof)
     }
 
-    /// Returns the highest count that is proven by a header whose stamp satisfies `is_acceptable`.
     pub(super) fn proven(&self, is_acceptable: impl Fn(Stamp) -> bool) -> Option<u64> {
         self.headers.iter().rfind(|(_, proof)| is_acceptable(proof.stamp)).map(|(count, _)| *count)
     }
@@ -193,8 +171,8 @@ impl Inbox {
         last.is_some_and(|last| last.after().chain == point.chain || planted(Bug::CountCreditsOnly))
     }
 
-    /// Returns the parcels from the cursor up to `point`, whether they are held or were fetched for
-    /// that point. Returns `None` if some are missing.
+    /// Returns the parcels from the cursor up to `point`, whether held or fetched, or `None` if
+    /// some are missing.
     pub(super) fn up_to(&self, point: &SourceCount) -> Option<impl Iterator<Item = &Parcel>> {
         let is_complete = |fetched: &&Fetched| {
             fetched.point == *point && fetched.walk.descent == self.cursor.into()
@@ -208,9 +186,8 @@ impl Inbox {
         Some(parcels.iter().take_while(move |parcel| parcel.after().count <= count))
     }
 
-    /// Handles a certified header of the source. `outbox` is the end of the chain according to that
-    /// header. If it is beyond our credits, a walk starts from there once the current walk has
-    /// finished.
+    /// Starts a walk from `outbox`, the end of the chain according to a header, once the current
+    /// walk has finished.
     pub(super) fn on_header(
         &mut self,
         cx: &mut Cx<'_>,
@@ -257,7 +234,6 @@ impl Inbox {
     }
 
     /// Keeps the parcels of a stretch that lead to `point`, which an honest replica has verified.
-    /// Returns whether there were any.
     pub(super) fn take_vouched(
         &mut self,
         cx: &mut Cx<'_>,
@@ -276,15 +252,11 @@ impl Inbox {
         true
     }
 
-    /// Returns the request that continues the walk, unless there is no walk or a peer is expected
-    /// to answer soon.
     pub(super) fn missing(&self, now: u64) -> Option<Ask> {
         let (walk, _) = self.walk.as_ref().filter(|(walk, _)| now >= walk.awaited_until)?;
         walk.ask(self.source, self.stored())
     }
 
-    /// Returns the next request for the credits up to `point`, which an honest replica has
-    /// verified, unless they are complete or a peer is expected to answer soon.
     pub(super) fn missing_vouched(&self, now: u64, point: SourceCount) -> Option<Ask> {
         let fetched = self.fetched.as_ref().filter(|fetched| fetched.point == point);
         let walk = fetched.map_or_else(|| Walk::new(point.into()), |fetched| fetched.walk.clone());
@@ -301,8 +273,8 @@ impl Inbox {
             .any(|known| known >= count)
     }
 
-    /// Drops the credits that an executed cut has consumed, and reads the next ones. `point` is
-    /// `None` if the cut took none of this source.
+    /// Drops the consumed credits, and reads the next ones. `point` is `None` if the cut took none
+    /// of this source.
     pub(super) fn consume(&mut self, cx: &mut Cx<'_>, point: Option<&SourceCount>) {
         let fetched = self.fetched.take();
         if let Some(point) = point.filter(|_| !planted(Bug::CreditTwice)) {
@@ -347,7 +319,6 @@ impl Inbox {
             cx.reader.range(Column::Inbox, &stored::shard_key(self.source), &from, 1).pop()
             && key < end
         {
-            // Appending a zero byte gives the smallest key after this one.
             from = [key.as_slice(), &[0]].concat();
             cx.write(stored::delete(Column::Inbox, key));
         }
@@ -357,8 +328,8 @@ impl Inbox {
     }
 
     /// Finishes the walk if it has reached the stored credits, and starts the next walk.
-    /// `just_stored` are the parcels that the current `Replica::step` has written. They cannot be
-    /// read from the store yet.
+    /// `just_stored` are the parcels that this step has written, and so cannot read from the store
+    /// yet.
     fn advance(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let stored = self.stored();
         if let Some((walk, proof)) = self.walk.take_if(|(walk, _)| walk.descent.count <= stored)
@@ -380,14 +351,12 @@ impl Inbox {
             && outbox.count > self.stored()
         {
             self.walk = Some((Walk::new(outbox.into()), proof));
-            // Schedule a round of requests, which gets the walk's first request from `missing`.
             cx.ask_soon();
         }
     }
 
     /// Loads further stored parcels into memory, up to the furthest point that the next cut may
-    /// name. Emits `Event::Incoming` for their payments to accounts of this shard.
-    /// `just_stored` is as in `advance`.
+    /// name.
     fn fill(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let credits_max =
             super::source_limit(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
@@ -410,7 +379,7 @@ impl Inbox {
                 });
             let Some(parcel) = parcel.filter(|parcel| parcel.before() == tip) else {
                 // The next parcel does not continue this chain, so the later headers belong to
-                // another chain. Forget those headers.
+                // another chain.
                 return self.headers.retain(|count, _| *count <= tip.count);
             };
             let credits = parcel.credits().iter();

@@ -1,20 +1,11 @@
-//! Builds and verifies the *head* of an archive file, which proves that the shard has certified the
-//! file's contents.
+//! Builds and verifies the [`Preface`] of a [segment](crate::segment::Segment), which proves that
+//! the shard has certified the file's contents.
 //!
-//! An archive divides a shard's epochs into fixed *windows* of 256. A *segment* is a file with a
-//! *span* (a range) of epochs within one window. Its head has the snapshot headers of those epochs,
-//! and a quorum's signatures. After the head come the *bodies*, each of which lists what one cut
-//! has decided.
-//!
-//! In this file, a *summary* is a cut's header with the hashes that are needed to verify its body.
-//! The *history* is the shard's append-only Merkle log, to which each cut adds the root of its
-//! transactions.
-//!
-//! A reader verifies the head first. It can then verify each epoch's body by itself, in any order,
-//! and never has to keep unverified data.
+//! A reader verifies the preface first. It can then verify each epoch's body by itself, in any
+//! order, and never has to keep unverified data.
 
 use crate::error::Flaw;
-use crate::span::{Span, WINDOW_EPOCHS};
+use crate::span::{Span, VOLUME_EPOCHS};
 use crate::trust::Trust;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::{Reader, stored};
@@ -26,13 +17,13 @@ use smt_types::header::HeaderSignature;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Bounded, Epoch, HandOver, SnapshotHeader};
 
-/// The maximum number of summaries in a head. A head covers up to one window, and may need up to
-/// another window of later epochs to reach a certified header.
+/// The maximum number of summaries in a preface. A preface covers up to one volume, and may need up
+/// to another volume of later epochs to reach a certified header.
 const SUMMARIES_MAX: usize = 512;
-const _: () = assert!(SUMMARIES_MAX as u64 == 2 * WINDOW_EPOCHS);
+const _: () = assert!(SUMMARIES_MAX as u64 == 2 * VOLUME_EPOCHS);
 
-/// The maximum size of a head before compression, in bytes.
-pub const HEAD_BYTES_MAX: usize = 4 << 20;
+/// The maximum size of a preface before compression, in bytes.
+pub const PREFACE_BYTES_MAX: usize = 4 << 20;
 
 /// The state of a shard after one cut.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -89,10 +80,10 @@ impl Summary {
     }
 }
 
-/// The headers of a span of epochs, with the proof that the shard has certified them. Nothing in it
-/// may be trusted until [`Head::verify`] has succeeded.
+/// The *preface* of a segment: the snapshot headers of its epochs, with the proof that the shard
+/// has certified them. Nothing in it may be trusted until [`Preface::verify`] has succeeded.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Head {
+pub struct Preface {
     /// The epochs whose bodies follow.
     pub span: Span,
     /// The cut before the span.
@@ -109,12 +100,12 @@ pub struct Head {
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
-impl Head {
-    /// Builds the head for a span that this replica has executed, from its store. Returns `None` if
-    /// the store lacks a necessary record, or if neither the span's last header nor a later one is
-    /// certified yet.
+impl Preface {
+    /// Builds the preface for a span that this replica has executed, from its store. Returns `None`
+    /// if the store lacks a necessary record, or if neither the span's last header nor a later one
+    /// is certified yet.
     #[must_use]
-    pub fn stored(span: Span, reader: &dyn Reader, trust: &Trust) -> Option<Head> {
+    pub fn stored(span: Span, reader: &dyn Reader, trust: &Trust) -> Option<Preface> {
         let cut = |epoch: Epoch| {
             let header = if epoch.0 == 0 {
                 trust.genesis.clone()
@@ -131,13 +122,13 @@ impl Head {
         // Find the first certified header from the span's last epoch on. `stored::header` returns
         // only certified headers, whereas `own_header` above returns any that this replica has
         // computed.
-        let mut later = span.last..span.last.saturating_add(WINDOW_EPOCHS);
+        let mut later = span.last..span.last.saturating_add(VOLUME_EPOCHS);
         let certified =
             later.find_map(|epoch| stored::header(reader, trust.shard(), Epoch(epoch)))?;
         let certified_epoch = certified.header.epoch;
         let mut hand_overs = stored::hand_overs(reader, trust.shard());
         hand_overs.retain(|hand_over| hand_over.header.epoch < certified_epoch);
-        Some(Head {
+        Some(Preface {
             span,
             before: cut(epoch_before)?.0,
             // The frontier is the few hashes of the history that suffice to append to it.
@@ -152,7 +143,7 @@ impl Head {
     }
 
     /// Verifies that the shard has certified all headers, and that they commit to everything else
-    /// in the head. `trust` supplies the shard's genesis header and its committees.
+    /// in the preface.
     ///
     /// Cost: the signatures of one header, and a few hashes for each epoch.
     ///
@@ -161,7 +152,7 @@ impl Head {
     pub fn verify(&self, trust: &Trust) -> Result<(), Flaw> {
         let is_covered = self.before.epoch().checked_add(1) == Some(self.span.first)
             && self.summary(self.span.last).is_some();
-        if !self.span.fits_window() || !is_covered {
+        if !self.span.fits_volume() || !is_covered {
             return Err(Flaw::Malformed("its headers do not cover its epochs"));
         }
         let (mut before, mut history) = (&self.before, self.history.clone());
@@ -178,17 +169,17 @@ impl Head {
             }
             before = &summary.cut;
         }
-        // `before` is now the last cut. A quorum of its epoch's committee must have signed it.
         trust.check(&before.header, &self.signatures, &self.hand_overs)
     }
 
-    /// Returns the summary of `epoch`, if the head has it.
+    /// Returns the summary of `epoch`, if the preface has it.
     #[must_use]
     pub fn summary(&self, epoch: u64) -> Option<&Summary> {
         self.summaries.get(usize::try_from(epoch.checked_sub(self.span.first)?).ok()?)
     }
 
-    /// Returns the cut of `epoch`, if the head has it. That includes the cut just before the span.
+    /// Returns the cut of `epoch`, if the preface has it. That includes the cut just before the
+    /// span.
     #[must_use]
     pub fn cut(&self, epoch: u64) -> Option<&Cut> {
         if epoch == self.before.epoch() {
@@ -203,14 +194,14 @@ impl Head {
         self.cut(self.span.last).map_or(Ok(()), |cut| trust.check_kept(&cut.header))
     }
 
-    /// Returns the last cut in the head, whose header `signatures` certify.
+    /// Returns the last cut in the preface, whose header `signatures` certify.
     #[must_use]
     pub fn certified(&self) -> &Cut {
         self.summaries.last().map_or(&self.before, |summary| &summary.cut)
     }
 
     /// Returns the history as of the cut of `epoch`, by appending the leaves of the cuts up to that
-    /// epoch. Returns `None` if `epoch` is after the head's last cut.
+    /// epoch. Returns `None` if `epoch` is after the preface's last cut.
     #[must_use]
     pub fn history_at(&self, epoch: u64) -> Option<History> {
         let mut history = self.history.clone();
@@ -220,12 +211,12 @@ impl Head {
         Some(history)
     }
 
-    /// Returns this head narrowed to the epochs that are also in `span`, or `None` if there are
+    /// Returns this preface narrowed to the epochs that are also in `span`, or `None` if there are
     /// none. The summaries after the new span are kept, because they link it to the certified
     /// header.
     #[must_use]
-    pub fn slice(&self, span: Span) -> Option<Head> {
-        let span = Some(span.within(self.span)).filter(|span| span.fits_window())?;
+    pub fn slice(&self, span: Span) -> Option<Preface> {
+        let span = Some(span.within(self.span)).filter(|span| span.fits_volume())?;
         let epoch_before = span.first.saturating_sub(1);
         let summaries = self
             .summaries
@@ -234,7 +225,7 @@ impl Head {
             .cloned()
             .collect();
         let (before, history) = (self.cut(epoch_before)?.clone(), self.history_at(epoch_before)?);
-        Some(Head {
+        Some(Preface {
             span,
             before,
             history,
@@ -243,15 +234,15 @@ impl Head {
         })
     }
 
-    /// Merges this head with `next`, whose span must directly follow, into one head for both spans.
-    /// The result uses the signatures of `next`, which certify all earlier headers too.
+    /// Merges this preface with `next`, whose span must directly follow, into one preface for both
+    /// spans. The result uses the signatures of `next`, which certify all earlier headers too.
     #[must_use]
-    pub fn join(self, next: Head) -> Head {
+    pub fn join(self, next: Preface) -> Preface {
         let mut summaries = self.summaries.into_inner();
         summaries.retain(|summary| summary.cut.epoch() < next.span.first);
         summaries.extend(next.summaries.iter().cloned());
         let span = Span { first: self.span.first, last: next.span.last };
-        Head {
+        Preface {
             span,
             before: self.before,
             history: self.history,

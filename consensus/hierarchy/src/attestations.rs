@@ -2,11 +2,10 @@
 //!
 //! A replica does not see the headers of distant shards, so it relies on the summaries that their
 //! replicas sign. These can differ, because a signer can be Byzantine or lack the newest headers.
-//! So `fold.rs` collects them here until enough of them agree.
 //!
-//! A *claim* is a summary signed by one replica. A summary *counts* once replicas in two different
-//! seats have signed it, because those in one seat normally belong to one operator. It is *settled*
-//! if no other summary that counts has as many claims.
+//! An *attestation* is a summary signed by one replica. A summary counts once replicas in two
+//! different seats have signed it, because those in one seat normally belong to one operator. It is
+//! *settled* if no other summary that counts has as many attestations.
 
 use crate::summary::{SignedSummary, Summary};
 use smt_consensus::planted::{Bug, planted};
@@ -17,38 +16,37 @@ use std::collections::BTreeSet;
 /// The number of different summaries that one replica may sign for a triangle and round. A replica
 /// signs a second summary if newer data from the triangle's shards arrives after it has signed the
 /// first.
-pub const CLAIMS_MAX: usize = 2;
+pub const ATTESTATIONS_MAX: usize = 2;
 
-/// The maximum number of agreeing claims that are passed on to another replica.
 const SETTLED_MAX: usize = 8;
 
-/// Returns the number of seats that must agree on a summary. A single seat is not enough,
-/// because it could be Byzantine. `planted` is true only in tests that inject this bug on purpose.
+/// Returns the number of seats that must agree on a summary. A single seat is not enough, because
+/// it could be Byzantine.
 pub(crate) fn signers_needed() -> usize {
     if planted(Bug::BelieveOneReplica) { 1 } else { 2 }
 }
 
 /// Signed summaries of one triangle and round.
 #[derive(Clone, Debug, Default)]
-pub struct Claims {
-    /// The claims in the order of their arrival, each with the digest of its summary.
+pub struct Attestations {
     all: Vec<(Digest, SignedSummary)>,
-    /// The digest of the settled summary, if any. It is recomputed when a claim arrives, because it
-    /// is read far more often than it changes.
+    /// The digest of the settled summary, which is cached because it is read far more often than it
+    /// changes.
     agreed: Option<Digest>,
 }
 
-impl Claims {
-    /// Returns whether this claim is new and its signer has made fewer than [`CLAIMS_MAX`] claims.
+impl Attestations {
+    /// Returns whether this attestation is new and its signer has made fewer than
+    /// [`ATTESTATIONS_MAX`] attestations.
     #[must_use]
     pub fn accepts(&self, by: &NodeId, summary: &Summary) -> bool {
         let digest = summary.digest();
         let mut before = self.all.iter().filter(|(_, known)| known.by == *by);
-        before.clone().count() < CLAIMS_MAX && before.all(|(known, _)| *known != digest)
+        before.clone().count() < ATTESTATIONS_MAX && before.all(|(known, _)| *known != digest)
     }
 
-    /// Adds a claim. Returns whether it was accepted as a new one. If the signer has claimed the
-    /// same summary before, the lower `open` counts, so that all replicas end up with the same one.
+    /// Adds an attestation, and returns whether it is new. If the signer has attested the same
+    /// summary before, the lower `open` counts, so that all replicas end up with the same one.
     pub fn take(&mut self, signed: SignedSummary) -> bool {
         let is_new = self.accepts(&signed.by, &signed.summary);
         if is_new {
@@ -63,49 +61,45 @@ impl Claims {
         is_new
     }
 
-    /// Returns up to `SETTLED_MAX` claims for the settled summary, or `None` if no summary is
+    /// Returns up to `SETTLED_MAX` attestations for the settled summary, or `None` if no summary is
     /// settled.
     #[must_use]
     pub fn settled(&self) -> Option<Settled> {
         self.agreed.map(|_| Bounded::truncated(self.agreeing().cloned().collect()))
     }
 
-    /// Returns the settled summary, if there is one.
     pub(crate) fn summary(&self) -> Option<&Summary> {
         with_second_lowest_open(self.agreeing())
     }
 
     /// Returns whether a single signer has raised the settled summary's `open`. That is so if there
-    /// are just two claims, with different values. A third claim then decides.
+    /// are just two attestations, with different values. A third attestation then decides.
     pub(crate) fn is_open_in_doubt(&self) -> bool {
         let mut opens = self.agreeing().map(|signed| signed.summary.open);
         matches!([opens.next(), opens.next(), opens.next()], [Some(a), Some(b), None] if a != b)
     }
 
-    /// Returns whether the most recent claim contradicts the settled summary, or its `open` is in
-    /// doubt.
+    /// Returns whether the most recent attestation contradicts the settled summary, or its `open`
+    /// is in doubt.
     ///
-    /// An honest replica publishes a claim only if it does not see its own summary as settled. So
-    /// if the last claim to arrive differs from our settled summary, we may have missed further
-    /// claims that support the differing summary.
+    /// An honest replica publishes an attestation only if it does not see its own summary as
+    /// settled. So if the last attestation to arrive differs from our settled summary, we may have
+    /// missed further attestations that support the differing summary.
     pub(crate) fn is_disputed(&self) -> bool {
         self.all.last().is_some_and(|(digest, _)| Some(*digest) != self.agreed)
             || self.is_open_in_doubt()
     }
 
-    /// Iterates over at most `SETTLED_MAX` claims for the settled summary, all from different seats.
     fn agreeing(&self) -> impl Iterator<Item = &SignedSummary> {
         self.agreed.into_iter().flat_map(|digest| self.one_per_seat(digest)).take(SETTLED_MAX)
     }
 
-    /// Iterates over each seat's first claim for the summary with this digest.
     fn one_per_seat(&self, digest: Digest) -> impl Iterator<Item = &SignedSummary> {
         let mut seats = BTreeSet::new();
-        let claims = self.all.iter().filter(move |(known, _)| *known == digest);
-        claims.map(|(_, signed)| signed).filter(move |signed| seats.insert(signed.by.replica))
+        let attestations = self.all.iter().filter(move |(known, _)| *known == digest);
+        attestations.map(|(_, signed)| signed).filter(move |signed| seats.insert(signed.by.replica))
     }
 
-    /// Counts the claims for each summary, and returns the digest of the settled summary, if any.
     fn count(&self) -> Option<Digest> {
         let mut counts: Vec<(usize, &Digest)> = Vec::new();
         for (digest, _) in &self.all {
@@ -121,22 +115,21 @@ impl Claims {
     }
 }
 
-/// The claims for a settled summary, as they are sent to a replica that has requested the summary.
-/// Two claims convince that replica, unless it also has claims for another summary.
+/// The attestations for a settled summary, as they are sent to a replica that has requested the
+/// summary. Two attestations convince that replica, unless it also has attestations for another
+/// summary.
 pub type Settled = Bounded<SignedSummary, SETTLED_MAX>;
 
-/// Returns the summary that the claims agree on.
+/// Returns the summary that the attestations agree on.
 ///
-/// Agreeing claims can still differ in the field `open`, which the digest ignores. It counts the
-/// shards or triangles for which the signer may lack the newest data. A lower value is better, but
-/// the lowest value could be a Byzantine signer's lie. So the summary with the second lowest value
-/// is chosen.
+/// Agreeing attestations can still differ in [`Summary::open`], which the digest ignores. A lower
+/// value is better, but the lowest value could be a Byzantine signer's lie. So the summary with the
+/// second lowest value is chosen.
 #[must_use]
 pub fn summary_of(settled: &Settled) -> Option<&Summary> {
     with_second_lowest_open(settled.iter())
 }
 
-/// Returns the summary with the second lowest `open` among agreeing claims. See `summary_of`.
 fn with_second_lowest_open<'a>(
     agreeing: impl Iterator<Item = &'a SignedSummary>,
 ) -> Option<&'a Summary> {

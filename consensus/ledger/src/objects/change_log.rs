@@ -2,20 +2,17 @@
 //! compares the two sets to tell whether the getter's answer is still valid, without running the
 //! getter again.
 //!
-//! A *key* here is a key in the objects' state, and begins with the address of its object.
-//!
-//! The journal is not part of the shard's state, so it starts empty after a restart or a state
+//! The change log is not part of the shard's state, so it starts empty after a restart or a state
 //! sync.
 
 use imbl::Vector;
 use smt_types::Address;
 use std::sync::Arc;
 
-/// The memory limit of a journal in bytes, not counting its newest `Span`. It is enough for a few
-/// thousand log entries of one operation each.
-const JOURNAL_BYTES_MAX: usize = 1 << 20;
+/// The memory limit of a change log in bytes, not counting its newest `Span`. It is enough for a
+/// few thousand log entries of one operation each.
+const CHANGE_LOG_BYTES_MAX: usize = 1 << 20;
 
-/// The approximate memory overhead of a key, in bytes.
 const KEY_BYTES: usize = 48;
 
 /// A range of keys: the first and the last.
@@ -46,8 +43,8 @@ impl ReadSet {
     }
 
     /// Returns a read set that matches every operation on an object, including those that change
-    /// nothing. The journal records each operation as a change of the key that consists of only the
-    /// object's address.
+    /// nothing. The change log records each operation as a change of the key that consists of only
+    /// the object's address.
     #[must_use]
     pub fn operations_of(object: &Address) -> ReadSet {
         ReadSet::new(vec![(object.0.to_vec(), object.0.to_vec())])
@@ -83,17 +80,13 @@ impl ReadSet {
     }
 }
 
-/// The keys that a run of consecutive log entries has changed.
 #[derive(Debug)]
 struct Span {
-    /// The position of the span's last log entry.
     end: u64,
     keys: Vec<Vec<u8>>,
 }
 
 impl Span {
-    /// Returns the approximate memory that the span takes, which counts against
-    /// `JOURNAL_BYTES_MAX`.
     fn bytes(&self) -> usize {
         self.keys
             .iter()
@@ -105,32 +98,31 @@ impl Span {
 /// The keys that the newest log entries have changed. A clone is cheap, and is not affected by
 /// later changes.
 #[derive(Clone, Debug, Default)]
-pub struct Journal {
-    /// The log position after which the journal has all changes.
+pub struct ChangeLog {
+    /// The log position after which the change log has all changes.
     start: u64,
     spans: Arc<Vector<Arc<Span>>>,
-    /// The approximate memory that all spans take, in bytes.
     bytes: usize,
 }
 
-impl Journal {
-    /// Creates an empty journal that covers the entries after `position`.
+impl ChangeLog {
+    /// Creates an empty change log that covers the entries after `position`.
     #[must_use]
-    pub fn after(position: u64) -> Journal {
-        Journal { start: position, ..Journal::default() }
+    pub fn after(position: u64) -> ChangeLog {
+        ChangeLog { start: position, ..ChangeLog::default() }
     }
 
-    /// Returns the position of the last log entry that the journal covers.
+    /// Returns the position of the last log entry that the change log covers.
     #[must_use]
     pub fn end(&self) -> u64 {
         self.spans.back().map_or(self.start, |span| span.end)
     }
 
     /// Appends the keys that the entries up to `end` have changed. Drops the oldest spans if the
-    /// journal is over its memory limit.
+    /// change log is over its memory limit.
     pub fn push(&mut self, end: u64, keys: Vec<Vec<u8>>) {
         let (spans, span) = (Arc::make_mut(&mut self.spans), Span { end, keys });
-        while self.bytes > JOURNAL_BYTES_MAX
+        while self.bytes > CHANGE_LOG_BYTES_MAX
             && let Some(oldest) = spans.pop_front()
         {
             (self.start, self.bytes) = (oldest.end, self.bytes.saturating_sub(oldest.bytes()));
@@ -140,7 +132,7 @@ impl Journal {
     }
 
     /// Returns the keys that have changed after `position`, possibly with duplicates. Returns
-    /// `None` if the journal does not reach back that far.
+    /// `None` if the change log does not reach back that far.
     #[must_use]
     pub fn since(&self, position: u64) -> Option<impl Iterator<Item = &[u8]>> {
         let spans = self.spans.iter().rev().take_while(move |span| span.end > position);
@@ -148,7 +140,7 @@ impl Journal {
     }
 
     /// Returns whether no key of `reads` has changed after `position`. Returns `false` if the
-    /// journal does not reach back that far.
+    /// change log does not reach back that far.
     #[must_use]
     pub fn is_unchanged(&self, position: u64, reads: &ReadSet) -> bool {
         self.since(position).is_some_and(|mut keys| !keys.any(|key| reads.contains(key)))
@@ -175,17 +167,17 @@ mod tests {
 
     #[test]
     fn what_is_forgotten_counts_as_changed() {
-        let (mut journal, reads) = (Journal::after(5), ReadSet::new(vec![(vec![1], vec![1])]));
-        assert_eq!([4, 5].map(|position| journal.is_unchanged(position, &reads)), [false, true]);
-        journal.push(7, vec![vec![1]]);
-        journal.push(8, vec![vec![2; JOURNAL_BYTES_MAX]]);
+        let (mut change_log, reads) = (ChangeLog::after(5), ReadSet::new(vec![(vec![1], vec![1])]));
+        assert_eq!([4, 5].map(|position| change_log.is_unchanged(position, &reads)), [false, true]);
+        change_log.push(7, vec![vec![1]]);
+        change_log.push(8, vec![vec![2; CHANGE_LOG_BYTES_MAX]]);
         assert_eq!(
-            [5, 6, 7].map(|position| journal.is_unchanged(position, &reads)),
+            [5, 6, 7].map(|position| change_log.is_unchanged(position, &reads)),
             [false, false, true]
         );
-        journal.push(9, Vec::new());
+        change_log.push(9, Vec::new());
         assert_eq!(
-            [7, 8, 9].map(|position| journal.is_unchanged(position, &reads)),
+            [7, 8, 9].map(|position| change_log.is_unchanged(position, &reads)),
             [false, true, true]
         );
     }

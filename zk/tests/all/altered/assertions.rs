@@ -1,4 +1,4 @@
-//! Claims of one kind for themselves: points of G1, lines of a point of G2, the sum of a key's
+//! Assertions of one kind for themselves: points of G1, lines of a point of G2, the sum of a key's
 //! points.
 
 use super::equation::{Opened, number, put};
@@ -10,7 +10,7 @@ use ark_ec::{AffineRepr as _, CurveGroup as _};
 use ark_ff::{AdditiveGroup as _, BigInt as Limbs, BigInteger as _, Field as _, PrimeField as _};
 use num_bigint::{BigInt, BigUint};
 use smt_zk::verifier::{
-    Claim, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight,
+    Assertion, Closing, Comb, Equation, G1Points, Polynomial, Ring, Transcript, TwistLines, Weight,
     Word,
 };
 
@@ -46,65 +46,69 @@ fn terms(words: &[Word]) -> Vec<Polynomial> {
     words.iter().map(Polynomial::word).collect()
 }
 
-fn opened<'a, C: Claim>(claim: &'a C, words: &'a [Word], terms: &[Polynomial]) -> Opened<'a> {
+fn opened<'a, C: Assertion>(
+    assertion: &'a C,
+    words: &'a [Word],
+    terms: &[Polynomial],
+) -> Opened<'a> {
     Opened {
-        equation: claim.equation(words, terms),
-        inputs: Box::new(|closing| claim.inputs(words, closing)),
+        equation: assertion.equation(words, terms),
+        inputs: Box::new(|closing| assertion.inputs(words, closing)),
     }
 }
 
-/// What can be done to every claim. `words`: honest ones.
-fn alter<C: Claim>(claim: &C, words: &[Word], kind: Kind, random: &mut Random) -> Attempt {
+/// What can be done to every assertion. `words`: honest ones.
+fn alter<C: Assertion>(assertion: &C, words: &[Word], kind: Kind, random: &mut Random) -> Attempt {
     let mut other = words.to_vec();
     let i = random.below(words.len());
     match kind {
-        Kind::Honest => opened(claim, words, &terms(words)).plain(kind, true),
+        Kind::Honest => opened(assertion, words, &terms(words)).plain(kind, true),
         Kind::Representative => {
             for word in &mut other {
                 if random.below(2) == 0 {
                     *word = word.other_representative().unwrap_or(*word);
                 }
             }
-            opened(claim, &other, &terms(&other)).plain(kind, true)
+            opened(assertion, &other, &terms(&other)).plain(kind, true)
         }
         Kind::Word => {
             other[i] = near(&words[i], random);
-            opened(claim, &other, &terms(&other)).plain(kind, claim.holds(&other))
+            opened(assertion, &other, &terms(&other)).plain(kind, assertion.holds(&other))
         }
         Kind::WordPlusR => {
             let found = (0..words.len())
                 .map(|j| (i + j) % words.len())
                 .find_map(|j| Some((j, plus_r(&words[j])?)));
-            let Some((j, word)) = found else { return alter(claim, words, Kind::Word, random) };
+            let Some((j, word)) = found else { return alter(assertion, words, Kind::Word, random) };
             other[j] = word;
-            opened(claim, &other, &terms(&other)).plain(kind, claim.holds(&other))
+            opened(assertion, &other, &terms(&other)).plain(kind, assertion.holds(&other))
         }
         Kind::WordLimbs => {
             let limb = random.below(3);
             let mut moved = terms(words);
             move_limb(&mut moved[i], limb);
-            let mut attempt = opened(claim, words, &moved).plain(kind, false);
+            let mut attempt = opened(assertion, words, &moved).plain(kind, false);
             for index in [limb, limb + 1] {
                 put(&mut attempt.inputs, "word", 4 * i + index, number(&moved[i].0[2 * index]));
             }
             attempt
         }
-        Kind::WideWord => wide(claim, words, i),
-        Kind::Stale => stale(claim, words, i, random),
+        Kind::WideWord => wide(assertion, words, i),
+        Kind::Stale => stale(assertion, words, i, random),
         Kind::WideCarries => {
             other[i] = Word::from(words[i].value() + Fq::from(5u8));
-            if claim.holds(&other) {
-                return alter(claim, words, Kind::Honest, random);
+            if assertion.holds(&other) {
+                return alter(assertion, words, Kind::Honest, random);
             }
-            opened(claim, &other, &terms(&other)).wrap()
+            opened(assertion, &other, &terms(&other)).wrap()
         }
-        _ => opened(claim, words, &terms(words)).alter(kind, random),
+        _ => opened(assertion, words, &terms(words)).alter(kind, random),
     }
 }
 
-/// Word i plus 2 p, which has 255 bits: the same class, the top limb outside its range. For claims
+/// Word i plus 2 p, which has 255 bits: the same class, the top limb outside its range. For assertions
 /// whose words are all that they absorb.
-fn wide<C: Claim>(claim: &C, words: &[Word], i: usize) -> Attempt {
+fn wide<C: Assertion>(assertion: &C, words: &[Word], i: usize) -> Attempt {
     let value = BigUint::from(words[i].value()) + BigUint::from(Fq::MODULUS) * 2u8;
     let digits = value.to_u64_digits();
     let spill = (digits[3] >> 61) & 1;
@@ -119,8 +123,8 @@ fn wide<C: Claim>(claim: &C, words: &[Word], i: usize) -> Attempt {
     for (j, digit) in digits.iter().enumerate() {
         wide[i].0[2 * j] = (*digit).into();
     }
-    let equation = Equation { transcript, ..claim.equation(words, &wide) };
-    let inputs = Box::new(|closing: &Closing| claim.inputs(words, closing));
+    let equation = Equation { transcript, ..assertion.equation(words, &wide) };
+    let inputs = Box::new(|closing: &Closing| assertion.inputs(words, closing));
     let mut attempt = Opened { equation, inputs }.plain(Kind::WideWord, false);
     for (j, digit) in digits.iter().enumerate() {
         put(&mut attempt.inputs, "word", 4 * i + j, Fr::from(*digit));
@@ -131,15 +135,15 @@ fn wide<C: Claim>(claim: &C, words: &[Word], i: usize) -> Attempt {
 /// A lie at word i, and another word chosen when the multipliers are known, so that the sum of all
 /// relations is 0 with them. It would pass if that word were absorbed after they are drawn, or not
 /// at all.
-fn stale<C: Claim>(claim: &C, words: &[Word], i: usize, random: &mut Random) -> Attempt {
+fn stale<C: Assertion>(assertion: &C, words: &[Word], i: usize, random: &mut Random) -> Attempt {
     let mut other = words.to_vec();
     other[i] = Word::from(words[i].value() + Fq::ONE);
-    let drawn = claim.equation(&other, &terms(&other)).draw();
+    let drawn = assertion.equation(&other, &terms(&other)).draw();
     let sum = |j: usize, value: Fq| {
         let mut words = other.clone();
         words[j] = Word::from(value);
         // The transcript has no say in it, and costs most.
-        let (transcript, relations) = (Transcript::new(1), claim.relations(&terms(&words)));
+        let (transcript, relations) = (Transcript::new(1), assertion.relations(&terms(&words)));
         let equation = Equation { transcript, relations, last: None, weight: Weight::default() };
         class(&equation.left(&drawn))
     };
@@ -154,10 +158,10 @@ fn stale<C: Claim>(claim: &C, words: &[Word], i: usize, random: &mut Random) -> 
         });
     let (j, value) = solved.expect("some word stands in its relations once");
     other[j] = Word::from(value);
-    if claim.holds(&other) {
-        return alter(claim, words, Kind::Honest, random);
+    if assertion.holds(&other) {
+        return alter(assertion, words, Kind::Honest, random);
     }
-    opened(claim, &other, &terms(&other)).stale(Kind::Stale, &drawn)
+    opened(assertion, &other, &terms(&other)).stale(Kind::Stale, &drawn)
 }
 
 /// What a polynomial is at 2^32, mod p.
@@ -203,7 +207,7 @@ impl Source for Points {
 /// point.
 pub(crate) struct Unbound;
 
-impl Claim for Unbound {
+impl Assertion for Unbound {
     const TAG: u64 = G1Points::TAG;
 
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T> {
@@ -239,34 +243,36 @@ impl Source for Lines {
     }
 
     fn attempt(&self, kind: Kind, random: &mut Random) -> Attempt {
-        let claim = &self.0;
+        let assertion = &self.0;
         let point = g2(random.fr());
         let b = [point.x, point.y];
         if kind != Kind::Own {
-            return alter(claim, &claim.words(&point).unwrap(), kind, random);
+            return alter(assertion, &assertion.words(&point).unwrap(), kind, random);
         }
-        let lines = |b: [Fq2; 2]| claim.lines(b, |_, slope| slope);
+        let lines = |b: [Fq2; 2]| assertion.lines(b, |_, slope| slope);
         let honest = lines(b).unwrap();
         let by = Fq2::new(random.fq(), random.fq());
-        let bent = random.below(claim.count());
+        let bent = random.below(assertion.count());
         let words = match random.below(6) {
             // A line through its first point alone, and the loop on from where it leads.
-            0 | 1 => claim
+            0 | 1 => assertion
                 .lines(b, |line, slope| if line == bent { slope + by } else { slope })
-                .map(|lines| claim.words_of(b, &lines)),
+                .map(|lines| assertion.words_of(b, &lines)),
             // A point of another twist.
-            2 => lines([b[0], b[1] + by]).map(|lines| claim.words_of([b[0], b[1] + by], &lines)),
-            3 => Some(claim.words_of([b[0], -b[1]], &honest)),
-            4 => lines([g2(random.fr()).x, b[1]]).map(|lines| claim.words_of(b, &lines)),
+            2 => {
+                lines([b[0], b[1] + by]).map(|lines| assertion.words_of([b[0], b[1] + by], &lines))
+            }
+            3 => Some(assertion.words_of([b[0], -b[1]], &honest)),
+            4 => lines([g2(random.fr()).x, b[1]]).map(|lines| assertion.words_of(b, &lines)),
             // Of the twist, and not of the subgroup, which the whole loop alone looks at.
             _ => (0..64)
                 .find_map(|_| {
                     G2Affine::get_point_from_x_unchecked(Fq2::new(random.fq(), random.fq()), false)
                 })
-                .and_then(|point| claim.words(&point)),
+                .and_then(|point| assertion.words(&point)),
         };
         let words = words.expect("no chord is vertical, but for one in 2^250");
-        opened(claim, &words, &terms(&words)).plain(kind, claim.holds(&words))
+        opened(assertion, &words, &terms(&words)).plain(kind, assertion.holds(&words))
     }
 }
 
@@ -318,8 +324,9 @@ impl Source for Sums {
 
 impl Sums {
     fn own(&self, honest: Comb, words: &[Word], random: &mut Random) -> Attempt {
-        let plain = |claim: &Comb, words: &[Word], is_true: bool| {
-            opened(claim, words, &terms(words)).plain(Kind::Own, is_true && claim.holds(words))
+        let plain = |assertion: &Comb, words: &[Word], is_true: bool| {
+            opened(assertion, words, &terms(words))
+                .plain(Kind::Own, is_true && assertion.holds(words))
         };
         let mut other = honest.clone();
         let bit = random.below(other.bits.len());
