@@ -1,6 +1,6 @@
 //! Entry points for testing with untrusted input.
 //!
-//! The fuzz targets (`node/fuzz`) run the connections' real decoders over a stream in memory. The
+//! The fuzz targets (`node/tests/fuzz`) run the connections' real decoders over a stream in memory. The
 //! test attacker in `gossip/hostile` uses the real handshake on connections that it manages itself.
 
 use std::{

@@ -29,8 +29,8 @@ ROOT = Path(__file__).resolve().parents[2]
 TEST_TOOLS = [
     "consensus/sim",
     "gossip/hostile",
-    "node/fuzz",
-    "node/harness",
+    "node/tests/fuzz",
+    "node/tests/harness",
     "benches",
     "sdk/examples",
     "sdk/fixtures",

@@ -1,5 +1,5 @@
 //! A proof is submitted once, reaches every replica, proves accounts, and survives a restart.
-//! Proofs are made from the development keys' secrets. `node/proofs` tests the rules for networks
+//! Proofs are made from the development keys' secrets. `node/daemon/proofs` tests the rules for networks
 //! that need `Join`s.
 
 use crate::support::join::{Home, Network, Running, SEED};

@@ -1,7 +1,7 @@
 """Starts smt-node, waits for it and calls it, for all tests and benchmarks in Python. SMT_NODE
 names the program.
 
-It needs only the standard library. Its counterparts are node/harness for Rust, and
+It needs only the standard library. Its counterparts are node/tests/harness for Rust, and
 sdk/typescript/test/launcher.mjs.
 """
 
@@ -203,7 +203,7 @@ def exit_on_signals():
 
 # --- Addresses ------------------------------------------------------------------------------------
 
-#: As in node/harness/src/ports.rs, which explains the locks.
+#: As in node/tests/harness/src/ports.rs, which explains the locks.
 _PORT_FIRST, _PORT_BLOCK = 10_000, 64
 _port_locks = []
 

@@ -65,7 +65,7 @@ export async function caughtUp(url) {
     await new Promise((wake) => setTimeout(wake, 100));
 }
 
-// As in node/harness/src/ports.rs, which explains the locks.
+// As in node/tests/harness/src/ports.rs, which explains the locks.
 const [PORT_FIRST, PORT_BLOCK, PORT_END] = [10_000, 64, 32_768];
 const listens = (socket) =>
   once(socket, "listening").then(

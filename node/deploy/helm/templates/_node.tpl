@@ -22,7 +22,7 @@ The StatefulSet of a replica, the followers or the faucet. Takes a dictionary:
 {{- $env := dict "SMT_STATE" "/state/node" "SMT_RPC_ADDR" "0.0.0.0:9401" "SMT_MOUNTED_SECRETS" "true" }}
 {{- $env = merge $env (dict "SMT_RPC_ALLOWED_HOSTS" (join "," $hosts) "SMT_RPC_PROXIES" (join "," $values.proxies)) }}
 {{- with $own.exempt }}{{ $_ := set $env "SMT_RPC_EXEMPT" (join "," .) }}{{ end }}
-{{- if dig "seat" "archive" false . }}{{ $_ := set $env "SMT_ARCHIVE" "/state/node/archive" }}{{ end }}
+{{- if dig "seat" "archive" false . }}{{ $_ := set $env "SMT_ARCHIVE" "/state/node/daemon/archive" }}{{ end }}
 {{- $env = mergeOverwrite $env $values.settings $own.settings (dig "seat" "settings" dict .) -}}
 apiVersion: apps/v1
 kind: StatefulSet

@@ -35,7 +35,7 @@ spec:
           command: [sh, -ec]
           args:
             - |
-              test -e /restart/state/{{ $name }} && test ! -e /state/node/store || exec smt-node init --first-start --state /state/node
+              test -e /restart/state/{{ $name }} && test ! -e /state/node/daemon/store || exec smt-node init --first-start --state /state/node
               rm -rf /state/part && cp -r /restart/state/{{ $name }} /state/part && sync
               mv -T /state/part /state/node
           {{- else }}

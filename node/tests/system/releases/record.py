@@ -233,10 +233,10 @@ def kept(entry):
 
 
 def keep_messages(folder):
-    """Copies the fuzzer's valid messages between nodes, for `node/fuzz/tests/short.rs`."""
+    """Copies the fuzzer's valid messages between nodes, for `node/tests/fuzz/tests/short.rs`."""
     folder.mkdir(parents=True, exist_ok=True)
     for name in ["message", "hierarchy"]:
-        seeds, _ = (ROOT / "node/fuzz/corpus" / name).read_text().split("# found")
+        seeds, _ = (ROOT / "node/tests/fuzz/corpus" / name).read_text().split("# found")
         (folder / name).write_text(seeds)
 
 

@@ -241,8 +241,8 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "verifying-key" => {
             smt_verify::CIRCUITS.iter().map(|circuit| circuit.key.to_vec()).collect()
         }
-        "zkey" => vec![include_bytes!("../../../zk/tests/ceremony/triangle-4.zkey").to_vec()],
-        "r1cs" => vec![include_bytes!("../../../circuits/vectors/triangle-4.r1cs").to_vec()],
+        "zkey" => vec![include_bytes!("../../../../zk/tests/ceremony/triangle-4.zkey").to_vec()],
+        "r1cs" => vec![include_bytes!("../../../../circuits/vectors/triangle-4.r1cs").to_vec()],
         // These take any bytes as a choice among valid encodings and what to alter in them.
         trie if trie.starts_with("trie-") => {
             (0..8u8).map(|n| (0..12).map(|i| n.wrapping_mul(37) ^ (i * n)).collect()).collect()

@@ -70,7 +70,7 @@ use smt_consensus::Write;
 use commit::Writer;
 pub use files::{LOCK_FILE, LockFile};
 
-/// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/fuzz`).
+/// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/tests/fuzz`).
 /// `secret` tags a store's commits.
 #[doc(hidden)]
 #[must_use]

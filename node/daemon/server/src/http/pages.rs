@@ -50,19 +50,19 @@ macro_rules! embed {
 
 /// The explorer's files, and the JavaScript client library for other web pages to import.
 pub static FILES: [File; 6] = [
-    embed!(INDEX, "text/html; charset=utf-8", "../explorer/src/index.html"),
-    embed!("explorer.css", "text/css", "../explorer/dist/explorer.css"),
-    embed!("explorer.js", "text/javascript", "../explorer/dist/explorer.js"),
-    embed!("light.wasm", "application/wasm", "../explorer/dist/light.wasm"),
-    embed!("sample.wasm", "application/wasm", "../explorer/dist/sample.wasm"),
-    embed!("smt-client.js", "text/javascript", "../../sdk/typescript/dist/smt-client.js"),
+    embed!(INDEX, "text/html; charset=utf-8", "../../explorer/src/index.html"),
+    embed!("explorer.css", "text/css", "../../explorer/dist/explorer.css"),
+    embed!("explorer.js", "text/javascript", "../../explorer/dist/explorer.js"),
+    embed!("light.wasm", "application/wasm", "../../explorer/dist/light.wasm"),
+    embed!("sample.wasm", "application/wasm", "../../explorer/dist/sample.wasm"),
+    embed!("smt-client.js", "text/javascript", "../../../sdk/typescript/dist/smt-client.js"),
 ];
 
 /// The wallet's files.
 pub static WALLET_FILES: [File; 3] = [
-    embed!(INDEX, "text/html; charset=utf-8", "../explorer/src/wallet/index.html"),
-    embed!("wallet.css", "text/css", "../explorer/dist/wallet.css"),
-    embed!("wallet.js", "text/javascript", "../explorer/dist/wallet.js"),
+    embed!(INDEX, "text/html; charset=utf-8", "../../explorer/src/wallet/index.html"),
+    embed!("wallet.css", "text/css", "../../explorer/dist/wallet.css"),
+    embed!("wallet.js", "text/javascript", "../../explorer/dist/wallet.js"),
 ];
 
 /// Returns the HTML page among `files`, for hosting on a server other than a node.

@@ -100,7 +100,7 @@ fn the_messages_of_every_release_keep_their_encoding() {
             assert_eq!(again, Ok(bytes), "{}", file.display());
         }
     }
-    let releases = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/system/releases/messages");
+    let releases = concat!(env!("CARGO_MANIFEST_DIR"), "/../system/releases/messages");
     for release in std::fs::read_dir(releases).unwrap().map(|entry| entry.unwrap().path()) {
         check::<smt_types::message::Message>(&release.join("message"));
         check::<smt_hierarchy::Message>(&release.join("hierarchy"));

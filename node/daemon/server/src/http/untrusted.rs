@@ -1,4 +1,4 @@
-//! Lets the fuzz targets (`node/fuzz`) decode arbitrary request bodies as the endpoint would,
+//! Lets the fuzz targets (`node/tests/fuzz`) decode arbitrary request bodies as the endpoint would,
 //! without running the calls.
 
 use super::dispatch::unknown_method;

@@ -35,9 +35,9 @@ mod targets;
 
 // The trie's proofs have targets with a reference trie behind them, which the tests beside them run
 // too.
-#[path = "../../../trie/proof/tests/all/fuzz_bodies.rs"]
+#[path = "../../../../trie/proof/tests/all/fuzz_bodies.rs"]
 mod fuzz_bodies;
-#[path = "../../../trie/proof/tests/all/reference.rs"]
+#[path = "../../../../trie/proof/tests/all/reference.rs"]
 mod reference;
 
 pub use targets::{Answer, STRICT, TARGETS, Target};
