@@ -268,7 +268,7 @@ pub fn open(
     };
     let (key, r1cs) = in_parallel(|| read_key(&key_file), || self::r1cs(folder, name));
     let (r1cs, program) = (r1cs?, folder.join(format!("{name}.wasm")));
-    let program = WitnessProgram::of_file(&program, &read(&program)?).map_err(ProveError::from)?;
+    let program = WitnessProgram::new(read(&program)?);
     let key = match key.filter(|key| fits(key, &r1cs).is_ok()) {
         Some(key) => key,
         None if own.is_some() => return Err(ArtefactError::NoKey(key_file)),

@@ -42,7 +42,7 @@ pub use inputs::{InputError, Inputs, committee, quorum, signature, ternary_path}
 pub use join::Join;
 pub use keys::Keys;
 pub use origin::Origin;
-pub use prover::{ProveError, Prover, Verifier, compressed};
+pub use prover::{ProveError, Prover, Verifier, compressed, fits};
 pub use r1cs::{R1cs, R1csError};
 pub use setup::Seeded;
 pub use solver::Solver;

@@ -39,7 +39,7 @@ pub struct Prover {
     /// cannot handle this circuit.
     solver: Option<Solver>,
     /// The program that circom generates to compute a witness. It is used if the solver fails.
-    program: Option<WitnessProgram>,
+    program: WitnessProgram,
     /// The proving key, with two changes: `h_query` is in the bit-reversed order in which `domain`
     /// produces values, and the points for B in G1 are dropped.
     key: ProvingKey<Bn254>,
@@ -71,10 +71,10 @@ pub enum ProveError {
     /// The witness could not be computed.
     #[error("computing the witness")]
     Witness(#[from] WitnessError),
-    /// The witness violates a constraint, so the witness program and the constraint system do not
-    /// belong together.
-    #[error("the witness violates constraint {0}")]
-    Constraint(usize),
+    /// The signals violate the constraint with this index. Either the statement is false, or the
+    /// inputs or the witness program belong to another circuit.
+    #[error("there is no witness: the statement is false (constraint {0})")]
+    False(usize),
     /// The proving key belongs to another constraint system.
     #[error(
         "the proving key is of another circuit: it has {got} points where there should be {want}"
@@ -110,7 +110,7 @@ pub fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
 }
 
 /// Checks that a proving key has the number of points that these constraints need.
-pub(crate) fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveError> {
+pub fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveError> {
     // The FFTs cover all constraints, and one extra constraint for each public signal.
     let domain = r1cs
         .constraints()
@@ -120,6 +120,7 @@ pub(crate) fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveErro
     let private = r1cs.signals.saturating_sub(r1cs.public);
     let points = [
         (key.a_query.len(), r1cs.signals),
+        (key.b_g2_query.len(), r1cs.signals),
         (key.l_query.len(), private),
         (key.h_query.len(), domain),
     ];
@@ -139,17 +140,8 @@ impl Prover {
     pub fn new(
         r1cs: R1cs,
         program: WitnessProgram,
-        key: ProvingKey<Bn254>,
+        mut key: ProvingKey<Bn254>,
     ) -> Result<Prover, ProveError> {
-        Ok(Prover { program: Some(program), ..Prover::without_program(r1cs, key)? })
-    }
-
-    /// Creates a prover without a witness program, for a circuit whose witnesses the [`Solver`] can
-    /// compute.
-    ///
-    /// # Errors
-    /// As [`Prover::new`].
-    pub fn without_program(r1cs: R1cs, mut key: ProvingKey<Bn254>) -> Result<Prover, ProveError> {
         fits(&key, &r1cs)?;
         let domain =
             Domain::new(key.h_query.len()).ok_or(SynthesisError::PolynomialDegreeTooLarge)?;
@@ -158,7 +150,7 @@ impl Prover {
         Ok(Prover {
             solver: Solver::new(&r1cs),
             r1cs,
-            program: None,
+            program,
             key,
             domain,
             sums: Mutex::default(),
@@ -169,7 +161,7 @@ impl Prover {
     /// knows the seed can prove anything. Use it only for development networks.
     ///
     /// # Errors
-    /// [`ProveError`] if the constraints or the witness program are malformed.
+    /// [`ProveError`] if the constraints are malformed.
     pub fn with_insecure_key(
         r1cs: &[u8],
         program: &[u8],
@@ -177,7 +169,7 @@ impl Prover {
     ) -> Result<Prover, ProveError> {
         let r1cs = R1cs::read(r1cs)?;
         let key = setup::key(&r1cs, &seed, &mut |_| {})?;
-        Prover::new(r1cs, WitnessProgram::read(program)?, key)
+        Prover::new(r1cs, WitnessProgram::new(program.to_vec()), key)
     }
 
     /// Returns a verifier for this prover's proofs.
@@ -202,7 +194,7 @@ impl Prover {
     /// followed by its public inputs. Proofs are randomised, so two proofs of one statement differ.
     ///
     /// # Errors
-    /// [`ProveError::Witness`] for a false statement.
+    /// [`ProveError::False`] for a false statement.
     pub fn prove(&self, inputs: &Inputs) -> Result<(Proof<Bn254>, Vec<Field>), ProveError> {
         self.prove_in_stages(inputs, &mut |_| {})
     }
@@ -245,10 +237,8 @@ impl Prover {
         {
             return Ok((signals, values));
         }
-        // Fall back to circom's program, which also reports a false statement with a proper error.
-        let signals =
-            self.program.as_ref().ok_or(SynthesisError::Unsatisfiable)?.signals(inputs)?;
-        let values = self.r1cs.values(&signals).map_err(ProveError::Constraint)?;
+        let signals = self.program.signals(inputs)?;
+        let values = self.r1cs.values(&signals).map_err(ProveError::False)?;
         Ok((signals, values))
     }
 
@@ -336,7 +326,7 @@ impl Verifier {
 mod tests {
     #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
-    use crate::setup::tests::SnarkjsReduction;
+    use ark_circom::CircomReduction;
 
     #[test]
     fn each_proof_of_a_series_is_the_librarys_and_is_then_randomised() {
@@ -344,15 +334,14 @@ mod tests {
         let program = include_bytes!("../../circuits/vectors/triangle-4.wasm");
         let prover = Prover::with_insecure_key(r1cs, program, [3; 32]).unwrap();
         let key = setup::key(&prover.r1cs, &[3; 32], &mut |_| {}).unwrap();
-        let forms =
-            prover.r1cs.forms().map(|form| form.map(Iterator::collect).collect::<Vec<Vec<_>>>());
+        let forms = prover.r1cs.matrices();
         let values = |numbers: [u64; 6]| numbers.map(Field::from_u64).to_vec();
         for sent in [[3, 15, 0, 1, 8, 7], [15; 6], [4, 15, 0, 9, 8, 7]] {
             let inputs =
                 Inputs(vec![("sent", values(sent)), ("received", values([0, 8, 3, 7, 14, 1]))]);
             let (signals, values) = prover.witness(&inputs).unwrap();
             let theirs =
-                Groth16::<Bn254, SnarkjsReduction>::create_proof_with_reduction_and_matrices(
+                Groth16::<Bn254, CircomReduction>::create_proof_with_reduction_and_matrices(
                     &key,
                     Fr::ZERO,
                     Fr::ZERO,
@@ -371,7 +360,7 @@ mod tests {
         let mut short = prover.key.clone();
         short.h_query.pop();
         let refused =
-            Prover::new(prover.r1cs.clone(), WitnessProgram::read(program).unwrap(), short);
+            Prover::new(prover.r1cs.clone(), WitnessProgram::new(program.to_vec()), short);
         assert!(matches!(refused, Err(ProveError::Key { got: 63, want: 64 })));
     }
 }

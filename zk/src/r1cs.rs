@@ -16,6 +16,7 @@
 
 use ark_bn254::Fr;
 use ark_ff::{AdditiveGroup as _, Field as _, PrimeField as _};
+use ark_relations::utils::matrix::Matrix;
 use foldhash::fast::FixedState;
 use rayon::prelude::*;
 use smt_types::crypto::Field;
@@ -208,6 +209,13 @@ impl R1cs {
     #[must_use]
     pub fn constraints(&self) -> usize {
         self.forms[0].ends.len()
+    }
+
+    /// Returns the matrices of a, b and c as ark-groth16 takes them. A term takes 40 bytes in this
+    /// form, so it suits only small circuits.
+    #[must_use]
+    pub fn matrices(&self) -> [Matrix<Fr>; 3] {
+        self.forms().map(|form| form.map(Iterator::collect).collect())
     }
 
     /// Returns one iterator for each of a, b and c. For every constraint, it yields the form's

@@ -202,65 +202,14 @@ pub(crate) fn key_of(
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
-    use ark_ff::PrimeField;
+    use ark_circom::CircomReduction;
     use ark_groth16::Groth16;
-    use ark_groth16::r1cs_to_qap::{LibsnarkReduction, R1CSToQAP, evaluate_constraint};
-    use ark_poly::EvaluationDomain;
     use ark_relations::gr1cs::{
         ConstraintSynthesizer, ConstraintSystemRef, LinearCombination, Variable,
     };
-    use ark_relations::utils::matrix::Matrix;
-
-    /// The library's way with points for the quotient as snarkjs has them, from their definition:
-    /// every other value of a transform of twice the size. Source: ark-circom's `CircomReduction`.
-    pub(crate) struct SnarkjsReduction;
-
-    impl R1CSToQAP for SnarkjsReduction {
-        fn instance_map_with_evaluation<F: PrimeField, D: EvaluationDomain<F>>(
-            cs: ConstraintSystemRef<F>,
-            t: &F,
-        ) -> Result<(Vec<F>, Vec<F>, Vec<F>, F, usize, usize), SynthesisError> {
-            LibsnarkReduction::instance_map_with_evaluation::<F, D>(cs, t)
-        }
-
-        fn witness_map_from_matrices<F: PrimeField, D: EvaluationDomain<F>>(
-            matrices: &[Matrix<F>],
-            public: usize,
-            constraints: usize,
-            signals: &[F],
-        ) -> Result<Vec<F>, SynthesisError> {
-            let domain = D::new(constraints + public).unwrap();
-            let coset =
-                domain.get_coset(F::get_root_of_unity(2 * domain.size() as u64).unwrap()).unwrap();
-            let [a, b, c] = [0, 1, 2].map(|form| {
-                let mut values: Vec<F> = matrices[form]
-                    .iter()
-                    .map(|terms| evaluate_constraint(terms, signals))
-                    .collect();
-                if form == 0 {
-                    values.extend(&signals[..public]);
-                }
-                values.resize(domain.size(), F::zero());
-                coset.fft(&domain.ifft(&values))
-            });
-            Ok(a.iter().zip(b).zip(c).map(|((a, b), c)| *a * b - c).collect())
-        }
-
-        fn h_query_scalars<F: PrimeField, D: EvaluationDomain<F>>(
-            power_max: usize,
-            t: F,
-            _: F,
-            per_delta: F,
-        ) -> Result<Vec<F>, SynthesisError> {
-            let mut scalars: Vec<F> =
-                (0..2 * (power_max as u64 + 1)).map(|power| per_delta * t.pow([power])).collect();
-            D::new(scalars.len()).unwrap().ifft_in_place(&mut scalars);
-            Ok(scalars.into_iter().skip(1).step_by(2).collect())
-        }
-    }
 
     /// The constraints as the library's set-up asks for them.
     struct Constraints<'a>(&'a R1cs);
@@ -303,7 +252,7 @@ pub(crate) mod tests {
         let [alpha, beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));
         let (g1, g2) = (G1Projective::generator(), G2Projective::generator());
         let circuit = Constraints(&r1cs);
-        let theirs = Groth16::<Bn254, SnarkjsReduction>::generate_parameters_with_qap(
+        let theirs = Groth16::<Bn254, CircomReduction>::generate_parameters_with_qap(
             circuit,
             alpha,
             beta,

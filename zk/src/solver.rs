@@ -524,7 +524,7 @@ mod tests {
     fn rows_give_the_programs_witness() {
         let r1cs = R1cs::read(include_bytes!("../../circuits/vectors/triangle-4.r1cs")).unwrap();
         let program =
-            WitnessProgram::read(include_bytes!("../../circuits/vectors/triangle-4.wasm")).unwrap();
+            WitnessProgram::new(include_bytes!("../../circuits/vectors/triangle-4.wasm").to_vec());
         let solver = Solver::new(&r1cs).unwrap();
         for (sent, received) in
             [([3, 15, 0, 1, 8, 7], [0, 8, 3, 7, 15, 1]), ([15; 6], [0; 6]), ([0; 6], [0; 6])]

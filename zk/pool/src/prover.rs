@@ -1,7 +1,8 @@
 //! Proves transfers in the shielded pool, and handles the keys of their circuit.
 //!
-//! The circuit's constraints are built into this crate, so a wallet needs neither circom nor
-//! Node.js.
+//! A transfer's witness is the only one with secrets, so it does not pass through our own prover:
+//! ark-circom computes it, and ark-groth16 makes the proof. The circuit's constraints and witness
+//! program are built into this crate, so a wallet needs neither circom nor Node.js.
 //!
 //! Anybody who knows the secrets of a Groth16 key's setup can forge proofs. There are three kinds
 //! of key:
@@ -11,26 +12,46 @@
 //! - A key from a trusted setup *ceremony* is safe if at least one participant was honest.
 
 use crate::draft::Draft;
-use ark_bn254::Bn254;
-use ark_groth16::{Proof, ProvingKey};
+use ark_bn254::{Bn254, Fr};
+use ark_circom::CircomReduction;
+use ark_ff::PrimeField as _;
+use ark_groth16::{Groth16, Proof, ProvingKey, prepare_verifying_key};
 use ark_serialize::CanonicalDeserialize as _;
 use smt_object::zk::groth16::{Key, g1_bytes, g2_bytes};
 use smt_pool_program::{DEPTH, Transfer};
 use smt_types::NetworkKind;
 use smt_types::crypto::Field;
 use smt_verify::KeyError;
-use smt_zk::{Inputs, R1cs, artefacts, ceremony, compressed, recursion, solo};
+use smt_zk::{
+    Inputs, ProveError, R1cs, WitnessProgram, artefacts, ceremony, compressed, fits, recursion,
+    solo,
+};
 use std::path::{Path, PathBuf};
+use zeroize::Zeroizing;
 
 /// The circuit's name for `scripts/generate circuits` and `smt-node zk`.
 pub const CIRCUIT: &str = "transfer-16";
 
-/// The number of the circuit's inputs: two Merkle paths with four inputs per level, and twelve
-/// others.
-const INPUTS: usize = 2 * 4 * DEPTH + 12;
+/// The circuit's inputs, each with its number of elements.
+const INPUTS: [(&str, usize); 10] = [
+    ("root", 1),
+    ("released", 1),
+    ("binding", 1),
+    ("secret", 1),
+    ("amount", 2),
+    ("blinding", 2),
+    ("trit", 4 * DEPTH),
+    ("sibling", 4 * DEPTH),
+    ("newHiddenOwner", 2),
+    ("newAmount", 2),
+];
 
 /// Proves transfers.
-pub struct Prover(smt_zk::Prover);
+pub struct Prover {
+    r1cs: R1cs,
+    program: WitnessProgram,
+    key: ProvingKey<Bn254>,
+}
 
 /// The key with which a pool verifies proofs. Anybody who knows the secrets of its setup can empty
 /// the pool.
@@ -60,7 +81,7 @@ pub enum ProverError {
     Setup(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The prover has failed.
     #[error(transparent)]
-    Prove(#[from] smt_zk::ProveError),
+    Prove(#[from] ProveError),
     /// The proving key has produced a proof that does not verify.
     #[error("the proving key is not that of the pool's circuit, or has been tampered with")]
     FalseProof,
@@ -68,7 +89,6 @@ pub enum ProverError {
 
 impl Prover {
     /// Creates a prover with the development key, under which **anybody can forge proofs**.
-    /// Deriving the key takes about as long as two proofs.
     ///
     /// # Errors
     /// [`ProverError::Prove`].
@@ -107,13 +127,18 @@ impl Prover {
 
     fn new(key: ProvingKey<Bn254>, r1cs: R1cs) -> Result<Prover, ProverError> {
         VerifyingKey::read(VerifyingKey::new(key.vk.clone()).as_bytes())?;
-        Ok(Prover(smt_zk::Prover::without_program(r1cs, key)?))
+        fits(&key, &r1cs)?;
+        if key.b_g1_query.len() != r1cs.signals {
+            return Err(ProveError::Key { got: key.b_g1_query.len(), want: r1cs.signals }.into());
+        }
+        let program = WitnessProgram::new(include_bytes!("../built/transfer-16.wasm").to_vec());
+        Ok(Prover { r1cs, program, key })
     }
 
     /// Returns the key that a pool needs to verify this prover's proofs.
     #[must_use]
     pub fn verifying_key(&self) -> VerifyingKey {
-        VerifyingKey::new(self.0.verifying_key().clone())
+        VerifyingKey::new(self.key.vk.clone())
     }
 
     /// Proves a draft, and returns the complete transfer.
@@ -131,18 +156,42 @@ impl Prover {
     /// # Errors
     /// As [`Prover::prove`].
     pub fn check(&self) -> Result<(), ProverError> {
-        self.proof(&Inputs(vec![("all", vec![Field::ZERO; INPUTS])])).map(drop)
+        let zeros = INPUTS.map(|(name, count)| (name, vec![Field::ZERO; count]));
+        self.proof(&Inputs(zeros.into())).map(drop)
     }
 
     fn proof(&self, inputs: &Inputs) -> Result<Vec<u8>, ProverError> {
-        let (proof, claim) = self.0.prove(inputs)?;
+        let signals = self.program.signals(inputs).map_err(ProveError::from)?;
+        if let Some(constraint) = self.r1cs.violated(&signals) {
+            return Err(ProveError::False(constraint).into());
+        }
+        let proof = Groth16::<Bn254, CircomReduction>::create_proof_with_reduction_and_matrices(
+            &self.key,
+            random_scalar()?,
+            random_scalar()?,
+            &self.r1cs.matrices(),
+            self.r1cs.public,
+            self.r1cs.constraints(),
+            &signals,
+        )
+        .map_err(ProveError::from)?;
+        // Signal 0 is the constant 1.
+        let public = signals.get(1..self.r1cs.public).unwrap_or_default();
+        let key = prepare_verifying_key(&self.key.vk);
         // Never return an invalid proof. If the proving key has been manipulated, such a proof
         // could leak the secret inputs.
-        if !self.0.verifier().verify(&compressed(&proof), &claim) {
+        if Groth16::<Bn254>::verify_proof(&key, &proof, public) != Ok(true) {
             return Err(ProverError::FalseProof);
         }
         Ok(proof_bytes(&proof))
     }
+}
+
+/// Draws a blinding factor. It reduces twice as many bits as a scalar has, which leaves no bias.
+fn random_scalar() -> Result<Fr, ProveError> {
+    let mut bytes = Zeroizing::new([0; 64]);
+    getrandom::fill(&mut *bytes).map_err(ProveError::Random)?;
+    Ok(Fr::from_le_bytes_mod_order(&*bytes))
 }
 
 impl VerifyingKey {

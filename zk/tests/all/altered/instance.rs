@@ -170,9 +170,7 @@ impl<'a> Instance<'a> {
         let Ok(bytes) = std::fs::read(&file) else {
             return format!("there is no {}", file.display());
         };
-        match smt_zk::WitnessProgram::read(&bytes)
-            .and_then(|program| program.signals(&attempt.inputs))
-        {
+        match smt_zk::WitnessProgram::new(bytes).signals(&attempt.inputs) {
             Ok(signals) => {
                 let against = (0..self.r1cs.constraints())
                     .filter(|constraint| !self.r1cs.holds(*constraint, &signals))

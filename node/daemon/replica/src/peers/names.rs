@@ -91,9 +91,9 @@ mod tests {
             ["/dns4/localhost/tcp/7", "/dns4/no.such.host.invalid/tcp/7", "/ip4/10.0.0.1/tcp/7"]
                 .map(|text| text.parse::<Multiaddr>().unwrap());
         let names = Arc::new(Names::new([&name, &nowhere, &fixed]));
-        assert_eq!(names.of(&name), []);
+        assert!(names.of(&name).is_empty());
         assert!(names.clone().look_up().await);
-        assert_eq!(names.of(&name), ["127.0.0.1:7".parse().unwrap()]);
+        assert_eq!(names.of(&name), [SocketAddr::from(([127, 0, 0, 1], 7))]);
         assert_eq!(
             (names.of(&nowhere), names.of(&fixed)),
             (vec![], vec!["10.0.0.1:7".parse().unwrap()])

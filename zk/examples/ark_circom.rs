@@ -1,18 +1,20 @@
 //! An independent check of our prover: ark-circom computes the witness and the proof from our
 //! circuit and key, and the light client accepts the proof. Prints what each step costs.
 //!
-//!     circom FOLDER CIRCUITS
+//!     ark_circom FOLDER CIRCUITS
 //!
 //! FOLDER: what `smt-bench yardsticks` has written. CIRCUITS: the compiled circuits.
+
+#![allow(clippy::arithmetic_side_effects, reason = "it only measures")]
 
 use anyhow::{Context, Result, anyhow};
 use ark_bn254::{Bn254, Fr};
 use ark_circom::{CircomBuilder, CircomConfig, CircomReduction, read_zkey};
 use ark_groth16::Groth16;
 use ark_serialize::CanonicalSerialize;
-use ark_snark::SNARK;
 use rustix::time::{ClockId, clock_gettime};
 use smt_verify::ProofFile;
+use smt_zk::Seeded;
 use std::fs::File;
 use std::io::BufReader;
 use std::path::PathBuf;
@@ -43,7 +45,7 @@ fn timed<T>(what: &str, work: impl FnOnce() -> T) -> T {
 
 fn main() -> Result<()> {
     let [_, folder, circuits] = <[String; 3]>::try_from(std::env::args().collect::<Vec<_>>())
-        .map_err(|_| anyhow!("usage: circom FOLDER CIRCUITS"))?;
+        .map_err(|_| anyhow!("usage: ark_circom FOLDER CIRCUITS"))?;
     let file = |folder: &str, kind: &str| PathBuf::from(folder).join(format!("{NAME}.{kind}"));
     let (key, mut builder) = timed("reading key and circuit", || {
         let mut zkey =
@@ -55,7 +57,11 @@ fn main() -> Result<()> {
     builder.load_input_json(file(&folder, "json")).map_err(|error| anyhow!("{error:#}"))?;
     let circuit = timed("witness", || builder.build()).map_err(|error| anyhow!("{error:#}"))?;
     let proof = timed("proof", || {
-        Groth16::<Bn254, CircomReduction>::prove(&key, circuit, &mut rand::rngs::OsRng)
+        Groth16::<Bn254, CircomReduction>::create_random_proof_with_reduction(
+            circuit,
+            &key,
+            &mut Seeded::new(&[0; 32]),
+        )
     })?;
 
     let blank = std::fs::read(file(&folder, "blank")).context("reading the blank proof file")?;
