@@ -53,7 +53,7 @@ jobs:
             .cargo/rocksdb
             target
             !target/debug/incremental
-          key: ${{ matrix.suite }}-${{ hashFiles('Cargo.lock', 'Cargo.toml', 'rust-toolchain.toml', 'circuits/hashes.json', 'scripts/lib/rocksdb') }}
+          key: ${{ matrix.suite }}-${{ hashFiles('Cargo.lock', 'sdk/Cargo.lock', 'Cargo.toml', 'rust-toolchain.toml', 'circuits/hashes.json', 'scripts/lib/rocksdb') }}
       - if: matrix.suite == 'ci'
         run: .ci/run
       - if: matrix.suite != 'ci'

@@ -28,11 +28,13 @@ source "$root/scripts/lib/setup.sh"
 
 # --- building -------------------------------------------------------------------------------------
 
+# The folder in which `workspace` runs cargo.
+workspace_root=$root
 # Cargo's flags for the packages that `without` leaves out.
 excluded=()
 # The groups of `packages_of`.
 # shellcheck disable=SC2034
-outside_the_gate="zk pool benchmarks examples"
+outside_the_gate="zk pool benchmarks"
 
 # workspace COMMAND FLAG…: runs cargo over the whole workspace. For a single package, cargo would
 # choose other features of the libraries and compile them a second time.
@@ -41,7 +43,7 @@ workspace() {
   # What follows '--' is for the tests, so our flags go before it.
   while (($#)) && [[ "$1" != -- ]]; do words+=("$1"); shift; done
   (
-    cd "$root"
+    cd "$workspace_root"
     if [[ "${RUSTC:-}" == "$out/wasm-toolchain/rustc" ]]; then
       # That compiler is only for programs. It must not compile the workspace, but the tests that
       # compile programs need it.
@@ -60,7 +62,6 @@ packages_of() {
       zk) echo smt-zk ;;
       pool) echo smt-pool smt-pool-program ;;
       benchmarks) echo smt-bench ;;
-      examples) grep -h '^name = ' "$root"/sdk/{examples,fixtures}/*/Cargo.toml | cut -d'"' -f2 ;;
     esac
   done
 }
@@ -71,6 +72,12 @@ without() {
   # shellcheck disable=SC2086
   for package in $(packages_of $1); do excluded+=("--exclude=$package"); done
   "${@:2}"
+}
+
+# in_examples COMMAND…: runs the command with a `workspace` that is that of the example programs.
+in_examples() {
+  local workspace_root=$root/sdk excluded=()
+  "$@"
 }
 
 # build [--release] FLAG…: builds the given targets, and sets `bin` to their folder.

@@ -27,8 +27,6 @@ class Checkout:
         shutil.copytree(SCRIPTS, folder / "scripts")
         for name in (
             "sdk/python/smt_client/requirements.txt",
-            "sdk/examples/counter/Cargo.toml",
-            "sdk/fixtures/club/Cargo.toml",
             "sysroot/lib/rustlib/wasm32-unknown-unknown/lib/libstd-0.rlib",
         ):
             self.write(name, "")
