@@ -3,7 +3,6 @@
 
 use crate::describe::names;
 use crate::error::{ErrorKind, RpcError};
-use crate::wire::BAD_ENCODING;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -34,7 +33,7 @@ pub trait Check {
 /// the length of the text.
 ///
 /// # Errors
-/// `invalid_params`, `bad_encoding` or `malformed_json`.
+/// `invalid_params` or `malformed_json`.
 pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
     check_shape(params)?;
     // Try the fast path only if the text is a JSON object, because serde would also accept an array
@@ -92,7 +91,7 @@ fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
         return Ok(());
     }
     Err(RpcError::new(
-        ErrorKind::BadEncoding,
+        ErrorKind::InvalidParams,
         format!("a string of more than {TEXT_BYTES_MAX} bytes must be hex"),
     ))
 }
@@ -119,8 +118,8 @@ fn parse_object(params: &str) -> Result<Value, RpcError> {
 /// an error occurs is slow, so call this only after plain decoding has failed.
 ///
 /// # Errors
-/// `invalid_params` or `bad_encoding`. The message begins with the first parameter whose value is
-/// invalid, if there is one.
+/// `invalid_params`. The message begins with the first parameter whose value is invalid, if there
+/// is one.
 pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError> {
     let decode = |params: &Value| serde_path_to_error::deserialize::<_, P>(params);
     let text = match decode(&named) {
@@ -136,8 +135,5 @@ pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError
         Some((format!("{name}: "), error.into_inner().to_string()))
     });
     let (field, text) = culprit.unwrap_or((String::new(), text));
-    Err(match text.strip_prefix(BAD_ENCODING) {
-        Some(text) => RpcError::new(ErrorKind::BadEncoding, format!("{field}{text}")),
-        None => RpcError::new(ErrorKind::InvalidParams, format!("{field}{text}")),
-    })
+    Err(RpcError::new(ErrorKind::InvalidParams, format!("{field}{text}")))
 }

@@ -257,8 +257,8 @@ impl Client {
         Ok(GenesisReply { file: Some(file.into()), ..reply })
     }
 
-    /// Calls a method by name with parameters in JSON form. If the client's login has expired, logs
-    /// in again and retries once.
+    /// Calls a method by name with parameters in JSON form. If the node refuses the client's login,
+    /// which may have expired, logs in again and retries once.
     ///
     /// # Errors
     /// As [`Client::call`].
@@ -267,7 +267,7 @@ impl Client {
         let cached_login = || user.login.lock().unwrap_or_else(PoisonError::into_inner);
         let login = cached_login().clone();
         match self.send(method, &params, Some(login)) {
-            Err(error) if error.kind() == Some(ErrorKind::LoginExpired) => {
+            Err(error) if error.kind() == Some(ErrorKind::BadLogin) => {
                 let login = self.login(&user.key, user.genesis_hash)?;
                 cached_login().clone_from(&login);
                 self.send(method, &params, Some(login))

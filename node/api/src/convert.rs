@@ -19,10 +19,10 @@ pub const MEMO_LENGTH_OFFSET: usize = 4 + 32 + 8 + 32 + 8;
 /// Decodes a signed payment.
 ///
 /// # Errors
-/// `memo_too_long`, `weak_key` or `bad_encoding`.
+/// `invalid_terms` or `invalid_params`.
 pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
     // Check the memo's length before decoding, so that an oversized memo is reported as
-    // `memo_too_long` instead of `bad_encoding`. The longest valid memo is one that calls an
+    // `invalid_terms` instead of `invalid_params`. The longest valid memo is one that calls an
     // object's method, with `MAX_CALL_BYTES`. A length that exceeds the whole input means that the
     // bytes are malformed, which the decoder reports.
     let memo = bytes
@@ -38,9 +38,9 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
     }
     SignedPayment::from_bytes(&bytes.0, MAX_PAYMENT_BYTES).map_err(|error| match error {
         DecodeError::WeakKey => {
-            RpcError::new(ErrorKind::WeakKey, "the payer's key has small order")
+            RpcError::new(ErrorKind::InvalidTerms, "the payer's key has small order")
         }
-        other => RpcError::new(ErrorKind::BadEncoding, format!("not a signed payment: {other}")),
+        other => RpcError::new(ErrorKind::InvalidParams, format!("not a signed payment: {other}")),
     })
 }
 
@@ -77,7 +77,7 @@ pub fn hand_overs(reply: &crate::schema::HandOvers) -> Result<Vec<HandOver>, Dec
 /// verifying the signature. `payer` is the payer's address.
 ///
 /// # Errors
-/// `wrong_network`, `bad_id`, `amount_zero`, `self_payment` or `memo_too_long`.
+/// `wrong_network` or `invalid_terms`.
 pub fn check_payment(
     signed: &SignedPayment,
     payer: &Address,
@@ -96,33 +96,28 @@ pub fn check_payment(
 
 impl From<FormError> for RpcError {
     fn from(error: FormError) -> RpcError {
-        let kind = match error {
-            FormError::AmountZero => ErrorKind::AmountZero,
-            FormError::SelfPayment => ErrorKind::SelfPayment,
-            FormError::BadId(_) => ErrorKind::BadId,
-            FormError::MemoTooLong(_) => {
-                return RpcError::new(ErrorKind::MemoTooLong, error.to_string())
-                    .with("max", MAX_MEMO_BYTES);
-            }
-        };
-        RpcError::new(kind, error.to_string())
+        let invalid = RpcError::new(ErrorKind::InvalidTerms, error.to_string());
+        match error {
+            FormError::MemoTooLong(_) => invalid.with("max", MAX_MEMO_BYTES),
+            _ => invalid,
+        }
     }
 }
 
 /// Decodes a bech32m address, which must have this network's address prefix `hrp`.
 ///
 /// # Errors
-/// `wrong_prefix` or `bad_address`.
+/// `bad_address`.
 pub fn address(text: &AddressText, hrp: Hrp) -> Result<Address, RpcError> {
     let wrong_prefix = |found: &str| {
         let text = format!("the address has prefix {found:?} instead of {:?}", hrp.as_str());
-        RpcError::new(ErrorKind::WrongPrefix, text).with("prefix", hrp.as_str())
+        RpcError::new(ErrorKind::BadAddress, text).with("prefix", hrp.as_str())
     };
     match Address::parse(&text.0) {
         Ok((found, address)) if found == hrp => Ok(address),
         Ok((found, _)) => Err(wrong_prefix(found.as_str())),
         Err(error @ AddressError::Prefix) => {
-            Err(RpcError::new(ErrorKind::WrongPrefix, error.to_string())
+            Err(RpcError::new(ErrorKind::BadAddress, error.to_string())
                 .with("prefix", hrp.as_str()))
         }
         Err(error) => Err(RpcError::new(ErrorKind::BadAddress, error.to_string())),
@@ -138,16 +133,16 @@ pub fn address_text(address: &Address, hrp: Hrp) -> AddressText {
 /// Parses the name of a shard, such as `0.2`, in a network with 3^`level` shards.
 ///
 /// # Errors
-/// `unknown_shard`.
+/// `invalid_params`.
 pub fn shard(word: &ShardWord, level: u8) -> Result<ShardAddress, RpcError> {
     match word.0.parse::<ShardAddress>() {
         Ok(shard) if shard.level() == level => Ok(shard),
         Ok(_) => {
             let text =
                 format!("there is no shard {word}: shards of this network have {level} trits");
-            Err(RpcError::new(ErrorKind::UnknownShard, text))
+            Err(RpcError::new(ErrorKind::InvalidParams, text))
         }
-        Err(error) => Err(RpcError::new(ErrorKind::UnknownShard, error.to_string())),
+        Err(error) => Err(RpcError::new(ErrorKind::InvalidParams, error.to_string())),
     }
 }
 
@@ -178,18 +173,20 @@ impl From<Hex32> for PaymentId {
 /// Decodes a signed operation of at most `max` bytes.
 ///
 /// # Errors
-/// `weak_key`, `operation_too_long` or `bad_encoding`.
+/// `invalid_terms`, `request_too_large` or `invalid_params`.
 pub fn signed_operation(bytes: &HexBytes, max: usize) -> Result<SignedOperation, RpcError> {
     SignedOperation::from_bytes(&bytes.0, max).map_err(|error| match error {
         DecodeError::WeakKey => {
-            RpcError::new(ErrorKind::WeakKey, "the caller's key has small order")
+            RpcError::new(ErrorKind::InvalidTerms, "the caller's key has small order")
         }
         DecodeError::TooLong { got, max } => RpcError::new(
-            ErrorKind::OperationTooLong,
+            ErrorKind::RequestTooLarge,
             format!("the operation has {got} bytes; at most {max} are allowed"),
         )
         .with("max", max),
-        other => RpcError::new(ErrorKind::BadEncoding, format!("not a signed operation: {other}")),
+        other => {
+            RpcError::new(ErrorKind::InvalidParams, format!("not a signed operation: {other}"))
+        }
     })
 }
 
@@ -207,19 +204,19 @@ mod tests {
     fn payments_that_do_not_decode() {
         let good = vector::signed_payment().to_bytes();
         assert_eq!(signed_payment(&HexBytes(good.clone())).unwrap(), vector::signed_payment());
-        assert_eq!(kind_of(Vec::new()), ErrorKind::BadEncoding);
-        assert_eq!(kind_of(good[1..].to_vec()), ErrorKind::BadEncoding);
-        assert_eq!(kind_of([good.clone(), vec![0]].concat()), ErrorKind::BadEncoding);
+        assert_eq!(kind_of(Vec::new()), ErrorKind::InvalidParams);
+        assert_eq!(kind_of(good[1..].to_vec()), ErrorKind::InvalidParams);
+        assert_eq!(kind_of([good.clone(), vec![0]].concat()), ErrorKind::InvalidParams);
         let mut long_memo = good.clone();
         let memo_end = MEMO_LENGTH_OFFSET + 4 + vector::MEMO.len();
         long_memo.splice(
             MEMO_LENGTH_OFFSET..memo_end,
             1030u32.to_le_bytes().into_iter().chain([b'x'; 1030]),
         );
-        assert_eq!(kind_of(long_memo), ErrorKind::MemoTooLong);
+        assert_eq!(kind_of(long_memo), ErrorKind::InvalidTerms);
         let mut weak = good;
         weak[4..36].fill(0);
-        assert_eq!(kind_of(weak), ErrorKind::WeakKey);
+        assert_eq!(kind_of(weak), ErrorKind::InvalidTerms);
     }
 
     #[test]
@@ -234,10 +231,10 @@ mod tests {
         assert_eq!(kind(&foreign), ErrorKind::WrongNetwork);
         let mut nothing = vector::signed_payment();
         nothing.payment.amount = Amount::ZERO;
-        assert_eq!(kind(&nothing), ErrorKind::AmountZero);
+        assert_eq!(kind(&nothing), ErrorKind::InvalidTerms);
         let mut own = vector::signed_payment();
         own.payment.payee = own.payment.payer.address();
-        assert_eq!(kind(&own), ErrorKind::SelfPayment);
+        assert_eq!(kind(&own), ErrorKind::InvalidTerms);
     }
 
     #[test]
@@ -245,17 +242,20 @@ mod tests {
         let payee = vector::signed_payment().payment.payee;
         let dev = address_text(&payee, Hrp::Dev);
         assert_eq!(address(&dev, Hrp::Dev).unwrap(), payee);
-        assert_eq!(address(&dev, Hrp::Main).unwrap_err().kind, ErrorKind::WrongPrefix);
-        assert_eq!(
-            address(&"btc1qqqq".into(), Hrp::Main).unwrap_err().kind,
-            ErrorKind::WrongPrefix
-        );
+        for foreign in [&dev, &"btc1qqqq".into()] {
+            let error = address(foreign, Hrp::Main).unwrap_err();
+            assert_eq!((error.kind, &*error.details["prefix"]), (ErrorKind::BadAddress, "smt"));
+        }
         let flipped = if dev.0.ends_with('q') { 'p' } else { 'q' };
         let mistyped = AddressText(format!("{}{flipped}", &dev.0[..dev.0.len() - 1]));
         assert_eq!(address(&mistyped, Hrp::Dev).unwrap_err().kind, ErrorKind::BadAddress);
         assert_eq!(shard(&"2".into(), 1).unwrap().to_string(), "2");
         for bad in ["3", "0.1", "root", "", "x"] {
-            assert_eq!(shard(&bad.into(), 1).unwrap_err().kind, ErrorKind::UnknownShard, "{bad:?}");
+            assert_eq!(
+                shard(&bad.into(), 1).unwrap_err().kind,
+                ErrorKind::InvalidParams,
+                "{bad:?}"
+            );
         }
         assert_eq!(shard(&"root".into(), 0).unwrap(), ShardAddress::ROOT);
     }

@@ -70,56 +70,42 @@ kinds! {
     MalformedJson = "malformed_json", -32700, false;
     /// The body is JSON, but not a JSON-RPC 2.0 request.
     InvalidRequest = "invalid_request", -32600, false;
-    /// The endpoint does not accept this `Host` or `Origin` header.
+    /// The endpoint does not accept this `Host` or `Origin` header, or the method controls the node
+    /// and the request lacks the node's token (`Authorization: Bearer …`).
     Forbidden = "forbidden", -32600, false;
-    /// The method controls the node, and the request lacks the node's token
-    /// (`Authorization: Bearer …`).
-    Unauthorized = "unauthorized", -32600, false;
     /// The call needs a [login](rpc.md#login): the getter needs to know its caller, or the network
     /// is [closed](../concepts/privacy.md).
     LoginRequired = "login_required", -32003, false;
-    /// The login has expired, or was signed for another node. Sign a new challenge, and repeat the
-    /// call.
-    LoginExpired = "login_expired", -32000, false;
-    /// The login is malformed, has an invalid signature, or was signed for another network or host.
+    /// The login has expired, is invalid, or was signed for another node, host or network. Sign a
+    /// new challenge, and repeat the call once.
     BadLogin = "bad_login", -32000, false;
     /// The network is [closed](../concepts/privacy.md), and the key that has logged in may not see
     /// this.
     AccessDenied = "access_denied", -32003, false;
     /// There is no such method. `rpc.discover` lists all methods.
     UnknownMethod = "unknown_method", -32601, false;
-    /// A parameter is missing, unknown, out of range or has a wrong type.
+    /// A parameter is missing, unknown, out of range or has a wrong type. That includes bytes that
+    /// are not hex or not in canonical form, and a shard that this network does not have.
     InvalidParams = "invalid_params", -32602, false;
-    /// The request is too long.
-    BodyTooLarge = "body_too_large", -32005, false;
+    /// The request or the signed operation in it is too long, or the JSON-RPC batch has too many
+    /// calls. `data.details.max` is the limit. The node has run nothing of it.
+    RequestTooLarge = "request_too_large", -32005, false;
     /// The reply would be too long, so request less.
     ResponseTooLarge = "response_too_large", -32005, false;
-    /// The JSON-RPC batch has too many calls.
-    BatchTooLarge = "batch_too_large", -32005, false;
     /// This IP address sends too many calls.
     RateLimited = "rate_limited", -32005, true;
     /// The endpoint has too many connections.
     TooManyConnections = "too_many_connections", -32005, true;
-    /// The connection has too many subscriptions, or its client has used up its share of the
-    /// endpoint's memory.
-    TooManySubscriptions = "too_many_subscriptions", -32005, false;
-    /// The connection has too many wills, which are operations that the node submits when the
-    /// connection closes.
-    TooManyWills = "too_many_wills", -32005, false;
+    /// The connection has too many subscriptions or [wills](rpc.md#wills), or its subscriptions
+    /// have used up the client's share of the endpoint's memory. End some of them first.
+    ConnectionFull = "connection_full", -32005, false;
     /// The payment or operation was signed for another network.
     WrongNetwork = "wrong_network", -32000, false;
-    /// The address is invalid: mistyped (the checksum fails) or of a wrong length.
+    /// The address is mistyped, or belongs to another network. In the second case,
+    /// `data.details.prefix` is this network's prefix.
     BadAddress = "bad_address", -32000, false;
-    /// The address belongs to another network: its prefix differs.
-    WrongPrefix = "wrong_prefix", -32000, false;
-    /// The value is not hex, or its bytes are not in canonical form.
-    BadEncoding = "bad_encoding", -32000, false;
     /// The signature of the payer or caller is invalid.
     BadSignature = "bad_signature", -32000, false;
-    /// The key of the payer or caller has small order, so anyone could sign for it.
-    WeakKey = "weak_key", -32000, false;
-    /// The payment's request id is neither a UUID of version 7 nor nil.
-    BadId = "bad_id", -32000, false;
     /// Another payment of this payer has used the request id. `data.details.used_by` names it, and
     /// `smt_getRequests` has its receipt.
     IdUsed = "id_used", -32003, false;
@@ -137,15 +123,13 @@ kinds! {
     SeqConflict = "seq_conflict", -32003, false;
     /// The seq is too far ahead of the next seq of the payer, or of the operation's lane.
     SeqTooHigh = "seq_too_high", -32003, true;
-    /// The amount is zero, and the payment is no cancellation or revocation.
-    AmountZero = "amount_zero", -32000, false;
+    /// No such payment or call can exist. The amount is zero or the payee is the payer (except in a
+    /// cancellation or revocation), the memo is too long, the request id is neither a UUID of
+    /// version 7 nor nil, or the key has small order, so that anyone could sign for it.
+    InvalidTerms = "invalid_terms", -32000, false;
     /// The balance does not cover the amount and the fee, and no money arrived while the node held
     /// the payment. The same bytes may be sent again when the account has money.
     InsufficientFunds = "insufficient_funds", -32003, true;
-    /// Payer and payee are the same account, and the amount is not zero.
-    SelfPayment = "self_payment", -32000, false;
-    /// The memo is longer than 64 bytes.
-    MemoTooLong = "memo_too_long", -32000, false;
     /// This address has never received a payment. A payment from it can still happen once it has.
     UnknownAccount = "unknown_account", -32001, false;
     /// This node does not know the payment.
@@ -184,8 +168,6 @@ kinds! {
     /// the signature stays valid: anybody who has these bytes can submit them in the ten minutes
     /// before their expiry. So if you sign the call again, it may run twice.
     ExpiresTooLate = "expires_too_late", -32000, false;
-    /// The signed operation has more bytes than are allowed.
-    OperationTooLong = "operation_too_long", -32000, false;
     /// The object's program has refused the operation. `data.details.refusal` is the program's own
     /// code for the reason, or [the ledger's](#refusals). The operation has used its seq and
     /// changed nothing. The same is true after `no_such_method`, `invalid_arguments`,
@@ -207,8 +189,6 @@ kinds! {
     /// This node is [behind its shard](rpc.md#how-new-an-answer-is), or has not run the operation
     /// that the read names in `after`. Try another node, or retry.
     Behind = "behind", -32002, true;
-    /// This network has no such shard.
-    UnknownShard = "unknown_shard", -32001, false;
     /// The requested item does not exist yet, such as the receipt of a payment that is not final,
     /// or the cut of a future epoch.
     NotYet = "not_yet", -32002, true;
@@ -247,8 +227,7 @@ impl ErrorKind {
     /// error settles nothing, because somebody may hold a signed attempt and submit it later.
     #[must_use]
     pub const fn is_final(self) -> bool {
-        use ErrorKind::{AmountZero, BadId, MemoTooLong, SelfPayment, WeakKey};
-        matches!(self, AmountZero | BadId | MemoTooLong | SelfPayment | WeakKey)
+        matches!(self, ErrorKind::InvalidTerms)
     }
 }
 

@@ -150,15 +150,12 @@ pub const COMMON_ERRORS: &[ErrorKind] = &[
     InvalidRequest,
     Forbidden,
     BadLogin,
-    LoginExpired,
     UnknownMethod,
     InvalidParams,
-    BodyTooLarge,
+    RequestTooLarge,
     ResponseTooLarge,
-    BatchTooLarge,
     RateLimited,
     TooManyConnections,
-    BadEncoding,
     Overloaded,
     Timeout,
     Behind,
@@ -169,25 +166,21 @@ const PAYMENT_ERRORS: &[ErrorKind] = &[
     WrongNetwork,
     Ended,
     BadSignature,
-    WeakKey,
-    BadId,
+    InvalidTerms,
     IdUsed,
     TooOld,
     SeqUsed,
     Pruned,
     SeqConflict,
     SeqTooHigh,
-    AmountZero,
     InsufficientFunds,
-    SelfPayment,
-    MemoTooLong,
     UnknownAccount,
     ShardUnavailable,
     Expired,
     SlotVoid,
 ];
 
-const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, ShardUnavailable];
+const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, UnknownAccount, ShardUnavailable];
 
 /// The method table. This macro passes all rows to the macro `$callback`. The methods that the
 /// node's `Backend` implements come first, followed by those that the RPC server answers itself.
@@ -232,7 +225,7 @@ macro_rules! for_each_method {
                     Custom, Followers, Present,
                     schema::AccountHistory => schema::History,
                     Read, Anyone, 5, None,
-                    &[BadAddress, WrongPrefix, Pruned, Undone, NotAvailable, ShardUnavailable],
+                    &[BadAddress, Pruned, Undone, NotAvailable, ShardUnavailable],
                     "Every change of an account's balance, in pages: newest first, or oldest first \
                      to follow the account with `after`. A payment appears a second or two after \
                      it is final. A list that cannot reach the network's founding ends with \
@@ -260,19 +253,19 @@ macro_rules! for_each_method {
                      receipt](formats.md#history-receipt).";
                 "smt_getRequests", GetRequests, get_requests, Custom, Followers, Present,
                     schema::RequestsQuery => schema::Requests as Verified,
-                    Read, Anyone, 2, Some("ids"), &[BadAddress, WrongPrefix, ShardUnavailable],
+                    Read, Anyone, 2, Some("ids"), &[BadAddress, ShardUnavailable],
                     "What became of a payer's request ids, with the receipts of those that are \
                      used, and the seq and balance with which to sign the others. It is the first \
                      step of [paying exactly once](rpc.md#pay-exactly-once).";
                 "smt_getProof", GetProof, get_proof, Cuts(address), Followers, Past,
                     schema::ByAddress => schema::Proof as Verified,
-                    Read, Anyone, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
+                    Read, Anyone, 5, None, &[BadAddress, NotYet, ShardUnavailable],
                     "Proves an account's state with the newest certified header of its shard, or \
                      proves that an address has no account.";
                 "smt_submitOperation", SubmitOperation, submit_operation, Custom, Never, Past,
                     schema::SubmitOperation => schema::OperationResult,
                     Write, Anyone, 10, None,
-                    &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, UnknownObject, SeqUsed,
+                    &[WrongNetwork, BadSignature, InvalidTerms, UnknownObject, SeqUsed,
                       SeqConflict, SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown,
                       Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped, NoGas,
                       RateUsedUp, Expired, ShardUnavailable, Ended],
@@ -285,39 +278,36 @@ macro_rules! for_each_method {
                 "smt_getVerdict", GetVerdict, get_verdict, Custom, Followers, Past,
                     schema::VerdictQuery => schema::VerdictReply as Verified,
                     Read, Anyone, 20, None,
-                    &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, NotYet, TooOld,
-                      ShardUnavailable],
+                    &[WrongNetwork, BadSignature, InvalidTerms, NotYet, TooOld, ShardUnavailable],
                     "Proves what became of a call with a request id: its outcome, or that it has \
                      expired without running. The signed operation shows that the caller asks, so \
                      a closed network needs no login for this.";
                 "smt_getTime", GetTime, get_time, Cuts(object), Followers, Nothing,
                     schema::ObjectQuery => schema::ShardTime,
-                    Read, Anyone, 1, None, &[BadAddress, WrongPrefix, ShardUnavailable],
+                    Read, Anyone, 1, None, &[BadAddress, ShardUnavailable],
                     "The time of an object's shard. Compute an operation's expiry from it, and \
                      request it again every minute: your own clock may be wrong, and after an \
                      error of its clocks a shard's time is ahead and runs at half speed.";
                 "smt_getOperation", GetOperation, get_operation, Custom, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
                     Read, Redacted, 2, None,
-                    &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, UnknownOperation,
-                      ShardUnavailable],
+                    &[LoginRequired, BadAddress, UnknownObject, UnknownOperation, ShardUnavailable],
                     "An operation that has run, with its outcome.";
                 "smt_getOperationAt", GetOperationAt, get_operation_at, Custom, Followers, Past,
                     schema::OrdinalQuery => schema::OperationRecord,
-                    Read, Redacted, 10, None,
-                    &[LoginRequired, UnknownShard, UnknownOperation, ShardUnavailable],
+                    Read, Redacted, 10, None, &[LoginRequired, UnknownOperation, ShardUnavailable],
                     "The operation that has run at an ordinal, with its outcome.";
                 "smt_getTrace", GetTrace, get_trace, Custom, Never, Nothing,
                     schema::TraceQuery => schema::Trace,
                     Read, Redacted, 20, None,
-                    &[LoginRequired, BadAddress, WrongPrefix, UnknownOperation, ShardUnavailable],
+                    &[LoginRequired, BadAddress, UnknownOperation, ShardUnavailable],
                     "All payments, messages and replies that a call has caused in any shard, with \
                      their outcomes so far. Ask again while its `progress` is `pending`.";
                 "smt_getOperations", GetOperations, get_operations,
                     Live(object), Followers, Present,
                     schema::OperationsQuery => schema::Operations,
                     Read, Owner, 10, None,
-                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, Pruned,
+                    &[LoginRequired, AccessDenied, BadAddress, UnknownObject, Pruned,
                       ShardUnavailable],
                     "The operations of a shared object in order, in pages. A page may be short or \
                      empty although more follow, because the node scans a limited part of the log \
@@ -326,66 +316,60 @@ macro_rules! for_each_method {
                 "smt_readObject", ReadObject, read_object, Live(object), Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
                     Read, Anyone, 5, None,
-                    &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, Refused, NoSuchMethod,
+                    &[LoginRequired, BadAddress, UnknownObject, Refused, NoSuchMethod,
                       InvalidArguments, OutOfFuel, Panicked, Trapped, Expired, ShardUnavailable],
                     "Calls a method of a shared object that only reads. It is not recorded in the \
                      log, and needs a login only if it asks for its caller.";
                 "smt_simulate", Simulate, simulate, Live(object), Followers, Present,
                     schema::SimulateQuery => schema::Simulation,
                     Read, Anyone, 10, None,
-                    &[AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    &[AccessDenied, BadAddress, UnknownObject, ShardUnavailable],
                     "Tells what a call would answer and cost if it ran now, whether or not anybody \
                      can pay for it. It changes nothing. The caller is the key that has logged in, \
                      or else an address that nobody has. A closed network refuses it.";
                 "smt_getObject", GetObject, get_object, Live(object), Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
-                    Read, Redacted, 2, None,
-                    &[BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    Read, Redacted, 2, None, &[BadAddress, UnknownObject, ShardUnavailable],
                     "A shared object's interface and owner.";
                 "smt_getProgram", GetProgram, get_program, Live(object), Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply as Verified,
-                    Read, Anyone, 10, None,
-                    &[BadAddress, WrongPrefix, UnknownProgram, ShardUnavailable],
+                    Read, Anyone, 10, None, &[BadAddress, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
                 "smt_getQuota", GetQuota, get_quota, Custom, Followers, Present,
                     schema::HolderQuery => schema::QuotaInfo,
-                    Read, Anyone, 2, None,
-                    &[BadAddress, WrongPrefix, UnknownShard, ShardUnavailable],
+                    Read, Anyone, 2, None, &[BadAddress, ShardUnavailable],
                     "The storage of an object, or of a key in one shard: units, use, \
                      deposit, and the present price.";
                 "smt_getGas", GetGas, get_gas, Custom, Followers, Present,
                     schema::HolderQuery => schema::GasInfo,
-                    Read, Anyone, 2, None,
-                    &[BadAddress, WrongPrefix, UnknownShard, ShardUnavailable],
+                    Read, Anyone, 2, None, &[BadAddress, ShardUnavailable],
                     "The gas of an object, or of a key in one shard: the balance, and the \
                      rates at which an object pays for its callers.";
                 "smt_getObjectState", GetObjectState, get_object_state,
                     Live(object), Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
                     Read, Owner, 20, None,
-                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject,
-                      ShardUnavailable],
+                    &[LoginRequired, AccessDenied, BadAddress, UnknownObject, ShardUnavailable],
                     "The state of a shared object, in pages. Operations may run between two pages.";
                 "smt_getScheduledCalls", GetScheduledCalls, get_scheduled_calls,
                     Live(object), Followers, Present,
                     schema::ObjectQuery => schema::ScheduledCalls,
                     Read, Owner, 20, None,
-                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject,
-                      ShardUnavailable],
+                    &[LoginRequired, AccessDenied, BadAddress, UnknownObject, ShardUnavailable],
                     "The next calls that a shared object has scheduled.";
                 "smt_replayOperation", ReplayOperation, replay_operation,
                     Live(object), Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
                     Read, Owner, 50, None,
-                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject,
-                      UnknownOperation, Pruned, ShardUnavailable],
+                    &[LoginRequired, AccessDenied, BadAddress, UnknownObject, UnknownOperation,
+                      Pruned, ShardUnavailable],
                     "Replays an operation from the last few minutes, and returns the entries that \
                      it read and changed.";
                 "smt_getObjectProof", GetObjectProof, get_object_proof,
                     Live(object), Followers, Past,
                     schema::ObjectProofQuery => schema::Proof as Verified,
                     Read, SoleOwner, 5, None,
-                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, NotYet,
+                    &[LoginRequired, AccessDenied, BadAddress, UnknownObject, NotYet,
                       ShardUnavailable],
                     "Proves a value in a shared object's state with the newest certified header of \
                      its shard, or proves that there is none.";
@@ -405,8 +389,7 @@ macro_rules! for_each_method {
                      will never be applied.";
                 "smt_getOutcome", GetOutcome, get_outcome, Custom, Followers, Past,
                     schema::OutcomeQuery => schema::MessageOutcome,
-                    Read, Anyone, 20, None,
-                    &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    Read, Anyone, 20, None, &[BadAddress, Pruned, NotYet, ShardUnavailable],
                     "Waits for the outcome of a payment to an object, which comes two or three \
                      epochs after the payment is final: the method's answer, or the refusal with \
                      which the money goes back. The node cannot tell an unknown id from one that \
@@ -414,8 +397,7 @@ macro_rules! for_each_method {
                 "smt_getHistoryReceipt", GetHistoryReceipt, get_history_receipt,
                     Custom, Followers, Past,
                     schema::RecordQuery => schema::ReceiptReply as Verified,
-                    Read, Anyone, 20, None,
-                    &[BadAddress, WrongPrefix, Pruned, Undone, NotYet, ShardUnavailable],
+                    Read, Anyone, 20, None, &[BadAddress, Pruned, Undone, NotYet, ShardUnavailable],
                     "The [history receipt](formats.md#history-receipt) of an object's payment, of \
                      a reply, of a credit from another shard, of a cut's fees, or of an \
                      operation's outcome and events. It can be verified offline. A closed network \
@@ -423,30 +405,29 @@ macro_rules! for_each_method {
                 "smt_getEpochs", GetEpochs, get_epochs, Custom, Followers, Past,
                     schema::EpochsQuery => schema::EpochRows,
                     Read, Redacted, 20, None,
-                    &[UnknownShard, Pruned, Undone, NotYet, AccessDenied, ShardUnavailable],
+                    &[Pruned, Undone, NotYet, AccessDenied, ShardUnavailable],
                     "Everything that a shard has decided after a cursor, without gaps: payments, \
                      credits, operations and events. It waits if there is nothing new, so an \
                      [indexer](../operate/archive.md#feed-an-indexer) calls it in a loop. A closed \
                      network refuses it.";
                 "smt_getLink", GetLink, get_link, Custom, Followers, Past,
                     schema::LinkQuery => schema::Link,
-                    Read, Anyone, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],
+                    Read, Anyone, 20, None, &[NotYet, Pruned, ShardUnavailable],
                     "Proves that a shard's state of one epoch continues that of an earlier epoch: \
                      its history begins with the earlier history, and hand-overs lead from the \
                      earlier committee to its own.";
                 "smt_getSnapshot", GetSnapshot, get_snapshot, Custom, Followers, Past,
                     schema::SnapshotQuery => schema::Snapshot,
-                    Read, Anyone, 2, None,
-                    &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
+                    Read, Anyone, 2, None, &[NotYet, Pruned, NotAvailable, ShardUnavailable],
                     "A shard's certified snapshot header of one epoch.";
                 "smt_getHandOvers", GetHandOvers, get_hand_overs, Custom, Followers, Nothing,
                     schema::HandOversQuery => schema::HandOvers,
-                    Read, Anyone, 2, None, &[UnknownShard],
+                    Read, Anyone, 2, None, &[],
                     "The changes of a shard's committee since genesis. They can be verified \
                      offline, and establish the committee's current keys.";
                 "smt_getGlobalCut", GetGlobalCut, get_global_cut, Custom, Followers, Present,
                     schema::GlobalCutQuery => schema::GlobalCut,
-                    Read, Anyone, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
+                    Read, Anyone, 5, None, &[NotYet, ShardUnavailable],
                     "The state of the whole network, or of a triangle of shards, in one round of \
                      about a second: its root, its parts, and its totals, which confirm that no \
                      money has appeared or vanished.";
@@ -458,20 +439,19 @@ macro_rules! for_each_method {
                 "smt_getTriangleProof", GetTriangleProof, get_triangle_proof,
                     Custom, Followers, Nothing,
                     schema::TriangleProofQuery => schema::TriangleProof,
-                    Read, Anyone, 5, None, &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
+                    Read, Anyone, 5, None, &[NotYet, NotAvailable, ShardUnavailable],
                     "A triangle's proof with the headers or proofs that it was made from. Provers \
                      continue from it.";
                 "smt_submitTriangleProof", SubmitTriangleProof, submit_triangle_proof,
                     Custom, Followers, Nothing,
                     schema::TriangleProof => schema::SubmittedProof,
-                    Write, Anyone, 50, None,
-                    &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
+                    Write, Anyone, 50, None, &[NotYet, NotAvailable, ShardUnavailable],
                     "Submits a triangle's proof, made by `smt-node prove`. Anybody may do so at \
                      any endpoint, because nodes verify it.";
                 "smt_getStateParts", GetStateParts, get_state_parts,
                     Cuts(shard), Followers, Nothing,
                     schema::StatePartsQuery => schema::StatePartsReply,
-                    Read, Anyone, 1, None, &[UnknownShard, ShardUnavailable],
+                    Read, Anyone, 1, None, &[ShardUnavailable],
                     "The roots that make up a shard's state in a recent epoch. Provers compare \
                      them to skip shards that have not changed.";
                 "smt_getProofStatus", GetProofStatus, get_proof_status, Own, Never, Nothing,
@@ -481,7 +461,7 @@ macro_rules! for_each_method {
                      works for it.";
                 "smt_getActivity", GetActivity, get_activity, Custom, Followers, Nothing,
                     schema::ActivityQuery => schema::Activity,
-                    Read, Redacted, 20, None, &[UnknownShard, ShardUnavailable],
+                    Read, Redacted, 20, None, &[ShardUnavailable],
                     "The newest payments and operations, the busiest objects, and the rates and \
                      times to `final` of the last five minutes, of the network or of one shard. \
                      Replicas report them from memory, without proofs.";
@@ -496,7 +476,7 @@ macro_rules! for_each_method {
                      change of them.";
                 "admin_copyStore", CopyStore, copy_store, Own, Never, Nothing,
                     schema::Empty => schema::StoreCopied,
-                    Admin, Anyone, 1, None, &[Unauthorized],
+                    Admin, Anyone, 1, None, &[],
                     "Copies the node's store to `store.copy` in its state directory, with hard \
                      links. `smt-node restart` reads that copy while the node runs.";
                 "smt_getPeers", GetPeers, get_peers, Own, Never, Nothing,
@@ -511,8 +491,8 @@ macro_rules! for_each_method {
                 "smt_faucet", CallFaucet, faucet, Custom, Replicas, Nothing,
                     schema::Faucet => schema::Submitted,
                     Write, Anyone, 50, None,
-                    &[BadAddress, WrongPrefix, FaucetLimit, FaucetDrained, NotAvailable, AmountZero,
-                      InsufficientFunds, SelfPayment, ShardUnavailable, Expired],
+                    &[BadAddress, FaucetLimit, FaucetDrained, NotAvailable, InvalidTerms,
+                      InsufficientFunds, ShardUnavailable, Expired],
                     "Pays an address from the faucet's account, on a development or test network. \
                      It creates no money. Each call is a new payment, so repeat it only after an \
                      error that is `retryable`: the faucet has then paid nothing.";
@@ -524,7 +504,7 @@ macro_rules! for_each_method {
                     "The funded accounts of `smt-node dev`, with their secret keys.";
                 "smt_getReplica", GetReplica, get_replica, Custom, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
-                    Read, Anyone, 2, None, &[UnknownShard, ShardUnavailable],
+                    Read, Anyone, 2, None, &[ShardUnavailable],
                     "Fetches `smt_nodeInfo` from another replica. A node of a network with more \
                      than 27 replicas reaches only its own committee and the replicas of its own \
                      index in other shards.";
@@ -546,8 +526,8 @@ macro_rules! for_each_method {
                 "smt_subscribe", CallSubscribe,
                     schema::Subscribe => schema::Subscribed,
                     Read, Anyone, 5, true,
-                    &[LoginRequired, AccessDenied, NotAvailable, TooManySubscriptions, BadAddress,
-                      WrongPrefix, UnknownObject, ShardUnavailable],
+                    &[LoginRequired, AccessDenied, NotAvailable, ConnectionFull, BadAddress,
+                      UnknownObject, ShardUnavailable],
                     "Starts a stream of `smt_subscription` notifications. WebSocket only.";
                 "smt_unsubscribe", CallUnsubscribe,
                     schema::Unsubscribe => schema::Unsubscribed,
@@ -560,13 +540,13 @@ macro_rules! for_each_method {
                 "smt_setWill", SetWill,
                     schema::Will => schema::WillCount,
                     Write, Anyone, 10, true,
-                    &[NotAvailable, TooManyWills, WrongNetwork, BadSignature, WeakKey,
-                      OperationTooLong, OperationExpired, ExpiresTooLate],
+                    &[NotAvailable, ConnectionFull, WrongNetwork, BadSignature, InvalidTerms,
+                      OperationExpired, ExpiresTooLate],
                     "Deposits, replaces or withdraws a [will](rpc.md#wills): a signed operation \
                      that the node submits when this connection ends. WebSocket only.";
                 "admin_setLogLevel", SetLogLevel,
                     schema::LogFilter => schema::LogFilterSet,
-                    Admin, Anyone, 1, false, &[Unauthorized],
+                    Admin, Anyone, 1, false, &[],
                     "Changes the node's log filter until it stops.";
                 "rpc.discover", Discover,
                     schema::Empty => schema::Document,
@@ -685,7 +665,7 @@ impl MethodSpec {
     /// returned as it is.
     ///
     /// # Errors
-    /// `invalid_params` for too many values, and `bad_encoding` for an overlong text.
+    /// `invalid_params` for too many values or an overlong text.
     pub fn by_name<'a>(&self, params: &'a str) -> Result<Cow<'a, str>, RpcError> {
         if !params.starts_with('[') {
             return Ok(params.into());

@@ -9,9 +9,6 @@ use smt_types::RequestId;
 use std::fmt;
 use std::str::FromStr;
 
-/// Prefix of decoding errors that are reported as `bad_encoding` instead of `invalid_params`.
-pub const BAD_ENCODING: &str = "bad encoding: ";
-
 /// An unsigned number as a decimal string without sign, spaces or leading zeros.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Decimal<T>(pub T);
@@ -91,10 +88,7 @@ impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for StrVisitor<F> {
 /// Refuses hex that begins with `0x`, because the interface allows only one form for bytes.
 fn refuse_0x(text: &str) -> Result<(), String> {
     if smt_base::text::without_0x(text).len() < text.len() {
-        return Err(format!(
-            "{BAD_ENCODING}{} characters are not hex: leave out the prefix 0x",
-            text.len()
-        ));
+        return Err(format!("{} characters are not hex: leave out the prefix 0x", text.len()));
     }
     Ok(())
 }
@@ -105,9 +99,7 @@ impl<'de> Deserialize<'de> for HexBytes {
             // Refuse `0x` first, because `const_hex` would silently skip it.
             refuse_0x(text)?;
             let decoded = const_hex::decode(text).map(HexBytes);
-            decoded.map_err(|error| {
-                format!("{BAD_ENCODING}{} characters are not hex: {error}", text.len())
-            })
+            decoded.map_err(|error| format!("{} characters are not hex: {error}", text.len()))
         }))
     }
 }
@@ -145,10 +137,7 @@ impl<'de> Deserialize<'de> for Hex32 {
             let mut bytes = [0u8; 32];
             let decoded = hex::decode_to_slice(text, &mut bytes).map(|()| Hex32(bytes));
             decoded.map_err(|_| {
-                format!(
-                    "{BAD_ENCODING}expected 64 hex characters, got {} characters",
-                    text.chars().count()
-                )
+                format!("expected 64 hex characters, got {} characters", text.chars().count())
             })
         }))
     }

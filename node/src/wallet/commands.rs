@@ -304,17 +304,12 @@ fn parse_address(wanted: Hrp, text: &str) -> Result<Address, Failure> {
 /// `what` names that input in the error message.
 fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     if found != wanted {
-        return Err(Failure::text(
-            Exit::Failed,
-            ErrorKind::WrongPrefix.word(),
-            format!(
-                "{what} belongs to another network: its prefix is {} instead of {}. --network \
+        return Err(bad_address(format!(
+            "{what} belongs to another network: its prefix is {} instead of {}. --network \
                  chooses the network, and `wallet list` shows your own keys with its prefix",
-                found.as_str(),
-                wanted.as_str()
-            ),
-        )
-        .with("final", true));
+            found.as_str(),
+            wanted.as_str()
+        )));
     }
     Ok(())
 }

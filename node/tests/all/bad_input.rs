@@ -168,10 +168,10 @@ fn transport_rows() -> Vec<Row> {
         row("unknown method", call("smt_mint", json!({})), "unknown_method"),
         row("a surplus parameter", call("smt_getAccount", json!(["x", "y"])), "invalid_params"),
         row("unknown parameter", call("smt_nodeInfo", json!({"verbose": true})), "invalid_params"),
-        row("oversized body", vec![b' '; (1 << 20) + 1], "body_too_large")
+        row("oversized body", vec![b' '; (1 << 20) + 1], "request_too_large")
             .status(413)
             .detail("max", 1 << 20),
-        row("too many in a batch", many(51), "batch_too_large").detail("max", 50),
+        row("too many in a batch", many(51), "request_too_large").detail("max", 50),
         row("empty batch", b"[]".to_vec(), "invalid_request"),
         row(
             "subscription over HTTP",
@@ -226,26 +226,30 @@ fn shard_rows(
             "bad_address",
         ),
         row("no address at all", account("hello"), "bad_address"),
-        row("address of a main network", account(&main), "wrong_prefix")
+        row("address of a main network", account(&main), "bad_address")
             .detail("prefix", Hrp::Dev.as_str()),
         row("bad signature", submit(&forged, "final"), "bad_signature"),
         row("signature of somebody else", submit(&other_payer, "final"), "bad_signature"),
-        row("small-order key", submit(&weak, "final"), "weak_key"),
+        row("small-order key", submit(&weak, "final"), "invalid_terms"),
         row("seq too low", pay(used, 77), "seq_used").detail("next_seq", next),
         row("seq far too high", pay(next + 1_025, 5), "seq_too_high")
             .retryable()
             .detail("next_seq", next),
         row("the largest seq", pay(u64::MAX, 5), "seq_too_high").retryable(),
-        row("amount 0", pay(next, 0), "amount_zero"),
+        row("amount 0", pay(next, 0), "invalid_terms"),
         row("overdraft", pay(next, balance + 1), "insufficient_funds")
             .retryable()
             .detail("balance", balance),
         row("the largest amount", pay(next, u64::MAX), "insufficient_funds").retryable(),
-        row("self-payment", submit(&own.to_bytes(), "final"), "self_payment"),
-        row("memo too long", submit(&long_memo, "final"), "memo_too_long").detail("max", 64),
-        row("not hex", call("smt_submitTransaction", json!({"payment": "xyz"})), "bad_encoding"),
-        row("cut short", submit(&good[..good.len() - 1], "final"), "bad_encoding"),
-        row("a byte too many", submit(&[good.clone(), vec![0]].concat(), "final"), "bad_encoding"),
+        row("self-payment", submit(&own.to_bytes(), "final"), "invalid_terms"),
+        row("memo too long", submit(&long_memo, "final"), "invalid_terms").detail("max", 64),
+        row("not hex", call("smt_submitTransaction", json!({"payment": "xyz"})), "invalid_params"),
+        row("cut short", submit(&good[..good.len() - 1], "final"), "invalid_params"),
+        row(
+            "a byte too many",
+            submit(&[good.clone(), vec![0]].concat(), "final"),
+            "invalid_params",
+        ),
         row("unknown account, query", account(&stranger.text().0), "unknown_account"),
         row("unknown account, payer", submit(&unknown, "final"), "unknown_account").retryable(),
         row(
@@ -263,7 +267,7 @@ fn shard_rows(
             history(&text, &hex::encode(payee.address.0)),
             "invalid_params",
         ),
-        row("no such shard", call("smt_getSnapshot", json!({"shard": "7"})), "unknown_shard"),
+        row("no such shard", call("smt_getSnapshot", json!({"shard": "7"})), "invalid_params"),
         row(
             "snapshot of a far epoch",
             call("smt_getSnapshot", json!({"shard": payer.shard.to_string(), "epoch": "99999999"})),

@@ -116,10 +116,10 @@ fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
                     bad.payment.network = NetworkId(net.network.0 ^ 1);
                     (wire(&bad), ErrorKind::WrongNetwork)
                 }
-                2 => (HexBytes(vec![1, 2, 3]), ErrorKind::BadEncoding),
+                2 => (HexBytes(vec![1, 2, 3]), ErrorKind::InvalidParams),
                 _ => {
                     bad.payment.payee = bad.payment.payer.address();
-                    (wire(&bad), ErrorKind::SelfPayment)
+                    (wire(&bad), ErrorKind::InvalidTerms)
                 }
             };
             payments.push(bytes);

@@ -111,7 +111,7 @@ fn wills_run_when_their_connection_breaks_falls_silent_or_loses_its_node() {
     (2..WILLS_MAX).for_each(|name| {
         assert_eq!(set_will(&mut socket, &name.to_string(), Some(&broken)), name + 1)
     });
-    assert_eq!(set_will(&mut socket, "more", Some(&broken)), "too_many_wills");
+    assert_eq!(set_will(&mut socket, "more", Some(&broken)), "connection_full");
     assert_eq!(set_will(&mut socket, "0", Some(&broken)), WILLS_MAX);
     (1..WILLS_MAX).for_each(|name| {
         assert_eq!(set_will(&mut socket, &name.to_string(), None), WILLS_MAX - name)
@@ -122,7 +122,7 @@ fn wills_run_when_their_connection_breaks_falls_silent_or_loses_its_node() {
         (by(Caller { network: NetworkId(1), ..caller.clone() }), "wrong_network"),
         (by(Caller { expires_us: 1, ..caller.clone() }), "operation_expired"),
         (by(Caller { expires_us: u64::MAX, ..caller.clone() }), "expires_too_late"),
-        (put(4, &"x".repeat(1_000)), "operation_too_long"),
+        (put(4, &"x".repeat(1_000)), "request_too_large"),
     ] {
         assert_eq!(set_will(&mut socket, "0", Some(&will)), kind);
     }

@@ -198,7 +198,7 @@ fn each_mistake_has_an_error_of_its_own() {
         timeout_ms: None,
     };
     let long = endpoint.client.call::<methods::SubmitOperation>(&long).unwrap_err();
-    assert_eq!(long.kind(), Some(ErrorKind::OperationTooLong));
+    assert_eq!(long.kind(), Some(ErrorKind::RequestTooLarge));
     // These use their seqs up.
     let mut failed = |change: &dyn Fn(&mut smt_types::Operation)| {
         let signed = changed(&caller, change);

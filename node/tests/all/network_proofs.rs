@@ -56,7 +56,10 @@ fn a_proof_reaches_every_replica_and_shows_accounts() {
     assert_eq!(refusal(&|proof| proof.headers.truncate(2)), ErrorKind::InvalidParams);
     assert_eq!(refusal(&|proof| proof.headers.clear()), ErrorKind::InvalidParams);
     assert_eq!(refusal(&|proof| proof.parts = proof.headers.clone()), ErrorKind::InvalidParams);
-    assert_eq!(refusal(&|proof| proof.triangle = first.node.shard.into()), ErrorKind::UnknownShard);
+    assert_eq!(
+        refusal(&|proof| proof.triangle = first.node.shard.into()),
+        ErrorKind::InvalidParams
+    );
     assert!(submit(first, &proof).unwrap());
     assert!(!submit(first, &proof).unwrap());
     wait_proven(&net.endpoints, &headers);

@@ -75,7 +75,10 @@ fn an_id_pays_or_is_cancelled_once_whatever_its_date() {
             }
         }
     }
-    assert_eq!(refusal(&at[0], &payment(net, alice, seq, RequestId([7; 16]))), ErrorKind::BadId);
+    assert_eq!(
+        refusal(&at[0], &payment(net, alice, seq, RequestId([7; 16]))),
+        ErrorKind::InvalidTerms
+    );
     at[3].expect_account(alice, net.start_balance - 3 * 5, seq);
 }
 

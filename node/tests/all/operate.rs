@@ -118,7 +118,7 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
     fs::write(home.path("admin.toml"), other).unwrap();
     let refused = run(&["log-level", "warn", "--state", home.dir.path().to_str().unwrap()]);
     assert!(
-        !refused.status.success() && text(&refused).contains("unauthorized"),
+        !refused.status.success() && text(&refused).contains("forbidden"),
         "{}",
         text(&refused)
     );

@@ -123,7 +123,7 @@ impl Backend for Examples {
         params: schema::SubmitTransactions,
     ) -> Result<schema::SubmittedAll, RpcError> {
         let outcomes = params.payments.iter().map(|payment| match payment.0.is_empty() {
-            true => Err(RpcError::new(ErrorKind::BadEncoding, "empty")).into(),
+            true => Err(RpcError::new(ErrorKind::InvalidParams, "empty")).into(),
             false => example::<schema::Submitted>().into(),
         });
         Ok(schema::SubmittedAll { outcomes: outcomes.collect() })
@@ -326,7 +326,7 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
         }
         let reply = call(server.local_addr(), row.name, params);
         if row.permission == Permission::Admin {
-            assert_eq!(kind(&reply), ErrorKind::Unauthorized, "{reply}");
+            assert_eq!(kind(&reply), ErrorKind::Forbidden, "{reply}");
             continue;
         }
         if row.name == "smt_faucet" || row.websocket_only || row.name == "smt_subscribe" {
@@ -373,7 +373,7 @@ async fn an_error_is_short_whatever_the_request_holds() {
         ("smt_submitTransaction", json!({ "payment": "00", "wait": &long })),
     ] {
         let reply = call(server.local_addr(), method, params);
-        let refusals = [ErrorKind::InvalidParams, ErrorKind::BadEncoding, ErrorKind::UnknownMethod];
+        let refusals = [ErrorKind::InvalidParams, ErrorKind::UnknownMethod];
         assert!(refusals.contains(&kind(&reply)), "{reply}");
         assert!(reply.to_string().len() < 1_500, "{reply}");
     }
@@ -407,9 +407,9 @@ async fn bad_requests_have_their_kinds() {
             200,
             ErrorKind::InvalidParams,
         ),
-        (&batch(4), 200, ErrorKind::BatchTooLarge),
-        (&" ".repeat(4_097), 413, ErrorKind::BodyTooLarge),
-        (&" ".repeat(4_096 * 12), 413, ErrorKind::BodyTooLarge),
+        (&batch(4), 200, ErrorKind::RequestTooLarge),
+        (&" ".repeat(4_097), 413, ErrorKind::RequestTooLarge),
+        (&" ".repeat(4_096 * 12), 413, ErrorKind::RequestTooLarge),
     ] {
         assert_eq!(post_kind(addr, body.as_bytes()), (status, expected), "{body:.80}");
     }
@@ -436,8 +436,8 @@ async fn bad_parameters_have_their_kinds_and_name_the_field() {
             ErrorKind::InvalidParams,
             "epoch",
         ),
-        ("smt_getReceipt", json!({"id": "zz"}), ErrorKind::BadEncoding, "id: "),
-        ("smt_submitTransaction", json!({"payment": "0"}), ErrorKind::BadEncoding, "payment: "),
+        ("smt_getReceipt", json!({"id": "zz"}), ErrorKind::InvalidParams, "id: "),
+        ("smt_submitTransaction", json!({"payment": "0"}), ErrorKind::InvalidParams, "payment: "),
         (
             "smt_submitTransaction",
             json!({"payment": "00", "wait": "proven"}),
@@ -880,7 +880,7 @@ async fn an_exempt_client_has_no_rate_limit_and_no_other_privilege() {
     }
     assert_eq!(
         kind(&ask("192.0.2.1", "admin_setLogLevel", json!({"filter": "warn"}))),
-        ErrorKind::Unauthorized
+        ErrorKind::Forbidden
     );
 }
 
@@ -1026,7 +1026,7 @@ async fn subscriptions_start_deliver_and_end() {
         .clone();
     assert_ne!(first, second);
     let third = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await;
-    assert_eq!(kind(&third), ErrorKind::TooManySubscriptions);
+    assert_eq!(kind(&third), ErrorKind::ConnectionFull);
     let sinks = backend.sinks.lock().unwrap().clone();
     assert!(sinks[0].send(epoch_event()));
     let notification = next(&mut socket).await;
@@ -1248,7 +1248,7 @@ async fn client_reads_replies_and_errors() {
     };
     let outcomes = client.call::<methods::SubmitTransactions>(&many).unwrap().outcomes;
     assert!(outcomes[0].result.is_some() && outcomes[0].error.is_none());
-    assert_eq!(outcomes[1].error.as_ref().map(|error| error.kind), Some(ErrorKind::BadEncoding));
+    assert_eq!(outcomes[1].error.as_ref().map(|error| error.kind), Some(ErrorKind::InvalidParams));
     let listener = bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let gone = Client::new(listener.local_addr().into());
     drop(listener);

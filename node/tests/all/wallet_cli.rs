@@ -214,7 +214,7 @@ fn offline_signing_and_submitting_apart() {
     );
     assert_ne!(home.json(&sign("TO --amount 6 --seq 0"))["request_id"], id);
     assert_eq!(home.json(&sign("TO --amount 6 --seq 0 --no-id"))["request_id"], Value::Null);
-    assert_eq!(home.fails(&sign("TO --amount 0 --seq 0")), failed("amount_zero"));
+    assert_eq!(home.fails(&sign("TO --amount 0 --seq 0")), failed("invalid_terms"));
     let submitted = home.json("wallet submit @paper-5");
     assert_eq!(
         (submitted["id"].clone(), submitted["paid"].as_bool()),
@@ -227,13 +227,13 @@ fn offline_signing_and_submitting_apart() {
          @other",
         payee()
     );
-    assert_eq!(home.fails(&elsewhere.replace("2147483656", "8")), failed("wrong_prefix"));
+    assert_eq!(home.fails(&elsewhere.replace("2147483656", "8")), failed("bad_address"));
     home.json(&elsewhere);
     assert_eq!(home.fails("wallet submit @other"), open("wrong_network"));
     let text = fs::read_to_string(home.path("paper-5")).unwrap();
     for (file, text, kind) in [
-        ("short", text[..40].to_owned(), "bad_encoding"),
-        ("words", "zz".to_owned(), "bad_encoding"),
+        ("short", text[..40].to_owned(), "invalid_params"),
+        ("words", "zz".to_owned(), "invalid_params"),
         // The last byte but one of the signature.
         ("forged", format!("{}{}", &text[..text.len() - 5], "0000"), "bad_signature"),
     ] {
@@ -375,7 +375,7 @@ fn a_failure_is_final_only_if_no_earlier_command_can_have_signed() {
     let named = format!("--id {}", smt_client::new_id());
     assert_eq!(home.fails(&send("1001")), failed("insufficient_funds"));
     assert_eq!(home.fails(&send(&format!("1001 {named}"))), open("insufficient_funds"));
-    assert_eq!(home.fails(&send(&format!("0 {named}"))), failed("amount_zero"));
+    assert_eq!(home.fails(&send(&format!("0 {named}"))), failed("invalid_terms"));
     assert_eq!(home.open_ids(), []);
     assert_eq!(home.fails(&send("5 --network-id 8")), failed("wrong_network"));
     assert_eq!(home.fails(&send(&format!("5 --network-id 8 {named}"))), open("wrong_network"));
@@ -383,7 +383,7 @@ fn a_failure_is_final_only_if_no_earlier_command_can_have_signed() {
     assert_eq!(home.fails(&send("5 --network-id 8")), open("wrong_network"));
 
     // An endpoint's word settles nothing, and cannot add a line to the error.
-    for kind in [smt_api::ErrorKind::Overloaded, smt_api::ErrorKind::AmountZero] {
+    for kind in [smt_api::ErrorKind::Overloaded, smt_api::ErrorKind::InvalidTerms] {
         home.node.fault(vec![Fault::Answer(smt_api::RpcError::new(kind, "no\npaid 5")); 1_000]);
         let (told, message, fields) = home.failure(&send("6 --timeout 1"));
         assert_eq!((told, &fields["cause"]), (open("outcome_unknown"), &json!(kind.word())));
@@ -506,14 +506,14 @@ fn mistakes_have_kinds_of_their_own() {
         (send(&format!("--to {mistyped} --amount 1")), "bad_address"),
         (send("--to bob --amount 1"), "unknown_key"),
         (send("--to registry --amount 1"), "bad_address"),
-        (send(&format!("--to {main} --amount 1")), "wrong_prefix"),
-        (send(&format!("--to {to} --amount 0")), "amount_zero"),
+        (send(&format!("--to {main} --amount 1")), "bad_address"),
+        (send(&format!("--to {to} --amount 0")), "invalid_terms"),
         (send(&format!("--to {to} --amount 1001")), "insufficient_funds"),
-        (send(&format!("--to {} --amount 1", own())), "self_payment"),
-        (send(&format!("--to {to} --amount 1 --memo {long}")), "memo_too_long"),
+        (send(&format!("--to {} --amount 1", own())), "invalid_terms"),
+        (send(&format!("--to {to} --amount 1 --memo {long}")), "invalid_terms"),
         (send(&format!("--to {to} --amount 1 --network-id 8")), "wrong_network"),
-        (send(&format!("--to {to} --amount 1 --id order-17")), "bad_id"),
-        (format!("wallet cancel {} --key-file @key", RequestId::NIL), "bad_id"),
+        (send(&format!("--to {to} --amount 1 --id order-17")), "invalid_terms"),
+        (format!("wallet cancel {} --key-file @key", RequestId::NIL), "invalid_terms"),
         (format!("wallet send --from nobody --to {to} --amount 1"), "unknown_key"),
         ("wallet balance nobody".into(), "unknown_key"),
         (format!("wallet receipt {}", "0".repeat(64)), "unknown_transaction"),

@@ -169,7 +169,7 @@ fn from_key_to_receipt() {
         ("alice", &here, 5, "wrong", "wrong_passphrase"),
         ("carol", &here, 5, "pass", "unknown_key"),
         ("alice", &format!("{here}q"), 5, "pass", "bad_address"),
-        ("alice", &here, 0, "pass", "amount_zero"),
+        ("alice", &here, 0, "pass", "invalid_terms"),
         ("bob", &here, 11, "pass", "insufficient_funds"),
     ] {
         let send = format!(

@@ -531,7 +531,7 @@ fn wrong_payees_are_refused_and_creating_the_pool_again_changes_nothing() {
 
     let address = bob.address();
     let elsewhere = bob.get("private address KEY --kind test", "address");
-    alice.fails(&format!("send KEY --to {elsewhere} --amount 1"), 1, "wrong_prefix");
+    alice.fails(&format!("send KEY --to {elsewhere} --amount 1"), 1, "bad_address");
     alice.fails(&format!("send KEY --to {address}q --amount 1"), 1, "bad_address");
     alice.fails(&format!("unshield KEY --to {address} --amount 1"), 1, "bad_address");
     alice.fails(&format!("unshield KEY --to {pool} --amount 1"), 1, "bad_address");

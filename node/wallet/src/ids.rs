@@ -44,7 +44,7 @@ impl Once {
     /// Returns the id that the user has named, if any.
     ///
     /// # Errors
-    /// `bad_id`.
+    /// `invalid_terms`.
     pub fn named(&self) -> Result<Option<RequestId>, Failure> {
         self.id.as_deref().map(parse).transpose()
     }
@@ -67,11 +67,11 @@ impl Once {
 /// Parses a request id from the command line.
 ///
 /// # Errors
-/// `bad_id`.
+/// `invalid_terms`.
 pub fn parse(text: &str) -> Result<RequestId, Failure> {
     text.parse().map_err(|error| {
         let text = format!("{error}. `smt-node wallet new-id` makes one");
-        Failure::text(Exit::Failed, "bad_id", text).with("final", true)
+        Failure::text(Exit::Failed, "invalid_terms", text).with("final", true)
     })
 }
 
@@ -151,7 +151,7 @@ impl Request {
     /// an open one, or else one from `new_id`, which is stored before this returns.
     ///
     /// # Errors
-    /// `bad_id`. Without a named id, also if the open ids cannot be read or written.
+    /// `invalid_terms`. Without a named id, also if the open ids cannot be read or written.
     pub fn begin(
         network: &Network,
         signer: &Address,

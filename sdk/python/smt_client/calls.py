@@ -58,9 +58,9 @@ _TURNED_AWAY = {
     "expires_too_late",
     "no_gas",
     "ended",
-    "operation_too_long",
+    "invalid_terms",
+    "request_too_large",
     "unknown_object",
-    "weak_key",
 }
 #: The failures of a call that has run, other than the program's own refusals.
 _FAULTS = {"invalid_arguments", "out_of_fuel", "panicked", "trapped", "unknown_method"}

@@ -198,11 +198,11 @@ def split_address(text: Address) -> tuple[str, bytes]:
 
 
 def address_bytes(text: Address, prefix: str) -> bytes:
-    """Returns the 32 bytes of an address, or raises `wrong_prefix` unless it has this prefix."""
+    """Returns the 32 bytes of an address, or raises `bad_address` unless it has this prefix."""
     found, address = split_address(text)
     if found != prefix:
         raise SmtError(
-            "wrong_prefix",
+            "bad_address",
             f"the address belongs to another network: this one's addresses begin with {prefix}1",
             final=True,
         )

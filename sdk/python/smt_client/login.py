@@ -19,7 +19,7 @@ from .network import Network
 from .reply import Reply
 
 CHALLENGE_BYTES = 72
-_LOGIN_ERRORS = {"login_required", "login_expired", "bad_login"}
+_LOGIN_ERRORS = {"login_required", "bad_login"}
 
 
 class Authenticator:

@@ -30,10 +30,10 @@ def id_at(seconds: float) -> str:
 
 
 def parse_id(text: object) -> UUID:
-    """Reads an id in its usual form, or raises `bad_id`."""
+    """Reads an id in its usual form, or raises `invalid_terms`."""
     if not isinstance(text, str) or not _FORM.fullmatch(text):
         message = "an id is a string with a UUID of version 7, as `new_id` makes it"
-        raise SmtError("bad_id", message, details={"signed": False}, final=True)
+        raise SmtError("invalid_terms", message, details={"signed": False}, final=True)
     return UUID(text)
 
 

@@ -361,12 +361,12 @@ class AsyncWallet:
             _, address = split_address(payee)
             t.u64.write(amount, "")
             if amount == 0:
-                raise SmtError("amount_zero", "the amount is 0")
+                raise SmtError("invalid_terms", "the amount is 0")
             memo = memo if isinstance(memo, bytes) else t.string.read(memo, "").encode()
             if len(memo) > (most := memo_bytes_max(address, memo)):
-                raise SmtError("memo_too_long", f"a memo has at most {most} bytes, not {len(memo)}")
+                raise SmtError("invalid_terms", f"a memo has at most {most} bytes, not {len(memo)}")
             if address == self._account:
-                raise SmtError("self_payment", "payer and payee are the same account")
+                raise SmtError("invalid_terms", "payer and payee are the same account")
             return Request(request_id, Terms(address, amount, memo))
         except SmtError as error:
             error.final = True

@@ -92,7 +92,7 @@ class Primitives(unittest.TestCase):
         self.assertAlmostEqual(time_us(parse_id(new_id())) / 1e6, time.time(), delta=60)
         others = [id.replace(*change) for change in [("-7C", "-4C"), ("-98", "-C8"), ("-", "")]]
         for wrong in [*others, re.sub("[^-]", "0", id), id + "\n", "order 1041", None]:
-            self.assertRaisesRegex(SmtError, "bad_id", parse_id, wrong)
+            self.assertRaisesRegex(SmtError, "invalid_terms", parse_id, wrong)
 
     def test_the_genesis_hash_covers_the_file(self):
         file, headers = (

@@ -58,14 +58,14 @@ impl fmt::Debug for Key {
 
 impl Address {
     /// Returns the address's bytes, after checking that the address is meant for a network with
-    /// this prefix. Fails with `wrong_prefix` otherwise.
+    /// this prefix. Fails with `bad_address` otherwise.
     pub fn within(&self, prefix: Prefix) -> Result<smt_types::Address> {
         if self.prefix() != prefix {
             let text = format!(
                 "{self} belongs to another network: this one's addresses begin with {}1",
                 prefix.as_str()
             );
-            return Err(Error::proven("wrong_prefix", text));
+            return Err(Error::proven("bad_address", text));
         }
         Ok(self.raw())
     }

@@ -42,7 +42,7 @@ impl Connection {
         let login = known.as_ref().and_then(|login| login.get().cloned());
         if login.is_some() || !must_log_in {
             match send(endpoint.clone(), login.clone()).await {
-                Err(error) if error.is(&["login_required", "login_expired", "bad_login"]) => {}
+                Err(error) if error.is(&["login_required", "bad_login"]) => {}
                 result => return result,
             }
         }
@@ -58,7 +58,7 @@ impl Connection {
         };
         let login = shared.get_or_try_init(|| Box::pin(self.log_in(&endpoint, signer))).await?;
         let result = send(endpoint.clone(), Some(login.clone())).await;
-        if result.as_ref().is_err_and(|error| error.is(&["login_expired", "bad_login"])) {
+        if result.as_ref().is_err_and(|error| error.is(&["bad_login"])) {
             lock(&endpoint.logins).remove(&key);
         }
         result

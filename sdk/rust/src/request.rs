@@ -181,7 +181,7 @@ impl Receipts<'_> {
 
 impl From<BadRequestId> for Error {
     fn from(error: BadRequestId) -> Error {
-        Error::proven("bad_id", error.to_string())
+        Error::proven("invalid_terms", error.to_string())
     }
 }
 

@@ -81,11 +81,11 @@ impl Checked {
         &*self.signer
     }
 
-    /// Returns the signer's public key. Fails with `weak_key` if the key is unsafe to use.
+    /// Returns the signer's public key. Fails with `invalid_terms` if the key is unsafe to use.
     pub(crate) fn public(&self) -> Result<PublicKey> {
         PublicKey::from_bytes(self.public).map_err(|_| {
             Error::new(
-                "weak_key",
+                "invalid_terms",
                 "the signer's public key has small order, so anyone could sign for it",
             )
         })

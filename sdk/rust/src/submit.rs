@@ -203,12 +203,6 @@ pub(crate) fn insufficient_funds(balance: u64, cost: u128) -> Error {
 
 impl From<FormError> for Error {
     fn from(error: FormError) -> Error {
-        let kind = match error {
-            FormError::AmountZero => "amount_zero",
-            FormError::SelfPayment => "self_payment",
-            FormError::MemoTooLong(_) => "memo_too_long",
-            FormError::BadId(_) => "bad_id",
-        };
-        Error::proven(kind, error.to_string())
+        Error::proven("invalid_terms", error.to_string())
     }
 }

@@ -121,7 +121,7 @@ const ID_LIFETIME_MS = 300_000;
 /** The errors with which an endpoint turns a call away, besides a failed trial. */
 const TURNED_AWAY = [
   ...["ended", "no_gas", "rate_used_up", "unknown_object", "expires_too_late"],
-  ...["operation_too_long", "bad_signature", "weak_key"],
+  ...["request_too_large", "bad_signature", "invalid_terms"],
 ];
 /** The failures of a call that are not a refusal. The first two are names for the same one. */
 const FAILURES = [

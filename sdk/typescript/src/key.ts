@@ -143,9 +143,9 @@ export const addressText = (address: Uint8Array, prefix: string): string =>
   bech32m.encode(prefix, bech32m.toWords(address));
 
 /**
- * Decodes an address to its 32 bytes. Throws `bad_address` if it is mistyped, and `wrong_prefix` if
- * `prefix` is given and the address has another. Neither error quotes the text, which might be a
- * secret that was passed by mistake.
+ * Decodes an address to its 32 bytes. Throws `bad_address` if it is mistyped, or if `prefix` is
+ * given and the address has another. The error does not quote the text, which might be a secret
+ * that was passed by mistake.
  */
 export function addressBytes(text: string, prefix?: string): Uint8Array {
   const decoded = typeof text === "string" ? bech32m.decodeUnsafe(text) : undefined;
@@ -163,7 +163,7 @@ export function addressBytes(text: string, prefix?: string): Uint8Array {
   }
   if (prefix !== undefined && decoded.prefix !== prefix) {
     throw new SmtError(
-      "wrong_prefix",
+      "bad_address",
       `the address belongs to another network: this one's addresses begin with ${prefix}1`,
     );
   }

@@ -63,7 +63,7 @@ export class Logins {
     const key = bytesToHex(publicKeyOf(signer));
     const send = (login: Login | undefined, refused: (error: SmtError) => void) => {
       const onError = (error: SmtError) => {
-        if (!error.is("login_required", "login_expired", "bad_login")) return failed(error);
+        if (!error.is("login_required", "bad_login")) return failed(error);
         this.#forget(key, login);
         refused(error);
       };

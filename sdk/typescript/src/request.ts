@@ -39,7 +39,7 @@ export function idAt(timeMs: number, rest: Uint8Array = randomBytes(10)): string
 export function checkedId(text: string): string {
   if (typeof text === "string" && UUID_V7.test(text)) return text.toLowerCase();
   const message = "a request id is a UUID of version 7: make one with `newId()`";
-  throw new SmtError("bad_id", message).copy({ final: true });
+  throw new SmtError("invalid_terms", message).copy({ final: true });
 }
 
 /** @internal */

@@ -52,13 +52,13 @@ interface Subscription extends Topic {
   timer?: ReturnType<typeof setTimeout>;
   /** When to tell `failed` that the endpoints are behind. A successful start clears it. */
   reportAt?: number | undefined;
-  /** How often in a row the node has answered `too_many_subscriptions`. */
+  /** How often in a row the node has answered `connection_full`. */
   refusals: number;
 }
 
 const RESTART_MS = 200;
 /**
- * How often to retry after `too_many_subscriptions`. That error can be temporary: a subscription
+ * How often to retry after `connection_full`. That error can be temporary: a subscription
  * that was cancelled before its id arrived counts against the node's limit for another round trip.
  */
 const REFUSALS_MAX = 10;
@@ -237,8 +237,7 @@ export class Subscriptions {
    */
   #refused(subscription: Subscription, error: SmtError): void {
     const isTemporary =
-      error.retryable ||
-      (error.is("too_many_subscriptions") && subscription.refusals++ < REFUSALS_MAX);
+      error.retryable || (error.is("connection_full") && subscription.refusals++ < REFUSALS_MAX);
     if (!isTemporary) return this.#end(subscription, error);
     this.#restart(subscription, error);
     if (

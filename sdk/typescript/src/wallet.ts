@@ -363,17 +363,17 @@ export class Wallet {
     try {
       const address = addressBytes(payee, prefix);
       if (equalBytes(address, this.#account))
-        throw new SmtError("self_payment", "payer and payee are one account");
+        throw new SmtError("invalid_terms", "payer and payee are one account");
       // Encoding checks that `amount` is a valid u64.
       t.u64.write(amount, prefix);
-      if (amount === 0n) throw new SmtError("amount_zero", "the amount is 0");
+      if (amount === 0n) throw new SmtError("invalid_terms", "the amount is 0");
       if (typeof given !== "string" && !isBytes(given))
         throw new SmtError("invalid_value", "a memo is a text or a Uint8Array");
       const memo = typeof given === "string" ? utf8ToBytes(given) : Uint8Array.from(given);
       const bytesMax = memoBytesMax(address, memo);
       if (memo.length <= bytesMax) return { payee: address, amount, memo };
       throw new SmtError(
-        "memo_too_long",
+        "invalid_terms",
         `a memo has at most ${bytesMax} bytes, not ${memo.length}`,
       );
     } catch (error) {

@@ -189,7 +189,7 @@ test("an endpoint of another network is left, and nothing is signed for it", asy
     addressText(addressBytes(TABLE), "smt"),
     key,
   );
-  await assert.rejects(elsewhere.add(1), { kind: "wrong_prefix" });
+  await assert.rejects(elsewhere.add(1), { kind: "bad_address" });
   assert.deepEqual(
     [named, forged, honest].map(({ sent }) => sent.length),
     [0, 0, 1],

@@ -217,7 +217,7 @@ export function plans(loot: Loot) {
       return call.params.payments?.length > 20 ? { error: refuse("response_too_large") } : reply;
     },
     /** Keeps everything for later and says that no node would ever take it. */
-    rejects: (call) => (isSubmission(call) ? { error: refuse("amount_zero") } : misprove(call)),
+    rejects: (call) => (isSubmission(call) ? { error: refuse("invalid_terms") } : misprove(call)),
     /** Keeps everything for later and asks for patience. */
     withholds: (call) => (isSubmission(call) ? withholding : call.honest()),
     /** Names a seq at which a payment stays behind as a cheque for later. */
@@ -282,15 +282,13 @@ const REFUSALS = [
     "unknown_account",
   ],
   ...[
-    "amount_zero",
-    "self_payment",
-    "memo_too_long",
+    "invalid_terms",
     "insufficient_funds",
     "bad_signature",
     "wrong_network",
     "unknown_transaction",
   ],
-  ...["id_used", "id_mismatch", "cancelled", "too_old", "bad_id", "no_gas", "refused"],
+  ...["id_used", "id_mismatch", "cancelled", "too_old", "no_gas", "refused"],
   ...["behind", "not_yet", "timeout", "rate_limited", "internal", "paid", "closed", "no such kind"],
 ];
 const NO_REPLIES = [

@@ -61,7 +61,7 @@ test("addresses are those of the node", () => {
     const altered = PAYEE.slice(0, at) + (PAYEE[at] === "q" ? "p" : "q") + PAYEE.slice(at + 1);
     assert.throws(() => addressBytes(altered), kind("bad_address"));
   }
-  assert.throws(() => addressBytes(PAYEE, "smt"), kind("wrong_prefix"));
+  assert.throws(() => addressBytes(PAYEE, "smt"), kind("bad_address"));
   assert.equal(Key.import(Key.make().export()).publicKey.length, 32);
 });
 

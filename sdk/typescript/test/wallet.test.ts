@@ -122,14 +122,14 @@ after(() => {
 test("what a node would refuse is refused before anything is signed", { skip }, async () => {
   const { key, made, wallet } = payer();
   const { pay } = wallet();
-  await assert.rejects(pay(payee, 0n), { kind: "amount_zero" });
-  await assert.rejects(pay(key.address("smtdev"), 1n), { kind: "self_payment" });
-  await assert.rejects(pay(key.address("smt"), 1n), { kind: "wrong_prefix" });
+  await assert.rejects(pay(payee, 0n), { kind: "invalid_terms" });
+  await assert.rejects(pay(key.address("smtdev"), 1n), { kind: "invalid_terms" });
+  await assert.rejects(pay(key.address("smt"), 1n), { kind: "bad_address" });
   await assert.rejects(
     pay(key.export(), 1n),
     (error: SmtError) => error.kind === "bad_address" && !error.message.includes(key.export()),
   );
-  await assert.rejects(pay(payee, 1n, { memo: "é".repeat(33) }), { kind: "memo_too_long" });
+  await assert.rejects(pay(payee, 1n, { memo: "é".repeat(33) }), { kind: "invalid_terms" });
   await assert.rejects(pay(payee, 1001n), { kind: "insufficient_funds" });
   await assert.rejects(pay(payee, 1n, { signal: AbortSignal.abort() }), { kind: "aborted" });
   for (const options of [{ wait: "received" }, { memo: 1 }, "tea"]) {
@@ -230,7 +230,7 @@ test("no word of an endpoint ends a payment, and its repeat pays once", { skip }
   const { wallet, made } = payer();
   const other = await bank.pay(payee, 1n);
   const lies = [
-    ...["void", "seq_used", "amount_zero", "wrong_network", "closed", "pruned"].map(
+    ...["void", "seq_used", "invalid_terms", "wrong_network", "closed", "pruned"].map(
       (kind) => () => Promise.reject(refuse(kind, false, { used_by: other.id })),
     ),
     () => ({ id: other.id, stage: "final", receipt: other.receipt }),

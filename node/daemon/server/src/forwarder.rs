@@ -522,7 +522,7 @@ impl Forwarder {
     /// includes one that is honest and running.
     fn committee(&self, shard: ShardAddress) -> Result<(usize, usize), RpcError> {
         let unknown =
-            || RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"));
+            || RpcError::new(ErrorKind::InvalidParams, format!("there is no shard {shard}"));
         let committee = self.node.view.network.committee(shard).ok_or_else(unknown)?;
         Ok((
             committee.size(),

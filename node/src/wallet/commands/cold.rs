@@ -215,7 +215,8 @@ fn signing_network(context: &Context, flags: &Sign) -> Result<(NetworkId, Keyrin
 
 /// Reads a signed payment in hex, as `wallet sign` writes it, and verifies the payer's signature.
 fn read_payment(path: &Path) -> Result<SignedPayment, Failure> {
-    let bad = |message: String| Failure::text(Exit::Failed, ErrorKind::BadEncoding.word(), message);
+    let bad =
+        |message: String| Failure::text(Exit::Failed, ErrorKind::InvalidParams.word(), message);
     let text = read_input(path, MAX_PAYMENT_BYTES.saturating_mul(2).saturating_add(64))?;
     let no_hex =
         |why: String| bad(format!("{} is no signed payment in hex: {why}", path.display()));
@@ -225,7 +226,7 @@ fn read_payment(path: &Path) -> Result<SignedPayment, Failure> {
     let signed =
         SignedPayment::from_bytes(&bytes, MAX_PAYMENT_BYTES).map_err(|error| match error {
             smt_types::DecodeError::WeakKey => {
-                Failure::new(Exit::Failed, ErrorKind::WeakKey.word(), &error)
+                Failure::new(Exit::Failed, ErrorKind::InvalidTerms.word(), &error)
             }
             other => bad(format!("{} is no signed payment: {other}", path.display())),
         })?;

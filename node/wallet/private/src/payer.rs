@@ -426,8 +426,7 @@ fn draft_failure(error: DraftError) -> Failure {
             return Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text);
         }
         DraftError::ObjectPayee => ErrorKind::BadAddress,
-        DraftError::ZeroAmount => ErrorKind::AmountZero,
-        DraftError::LongMemo => ErrorKind::MemoTooLong,
+        DraftError::ZeroAmount | DraftError::LongMemo => ErrorKind::InvalidTerms,
         _ => ErrorKind::Internal,
     };
     Failure::new(Exit::Failed, kind.word(), &error)

@@ -171,11 +171,11 @@ async fn hopeless_requests_are_refused_before_anything_is_signed() {
     let wallet = wallet(&[&endpoint]);
     let (own, foreign) = (wallet.address().await.unwrap(), Key::make().address(Prefix::Test));
     for (payee, amount, memo, id, kind, is_final) in [
-        (payee(), 0, 0, new_id(), "amount_zero", true),
-        (own, 1, 0, new_id(), "self_payment", true),
-        (payee(), 1, 65, new_id(), "memo_too_long", true),
-        (foreign, 1, 0, new_id(), "wrong_prefix", true),
-        (payee(), 1, 0, RequestId::NIL, "bad_id", true),
+        (payee(), 0, 0, new_id(), "invalid_terms", true),
+        (own, 1, 0, new_id(), "invalid_terms", true),
+        (payee(), 1, 65, new_id(), "invalid_terms", true),
+        (foreign, 1, 0, new_id(), "bad_address", true),
+        (payee(), 1, 0, RequestId::NIL, "invalid_terms", true),
         (payee(), 1_001, 0, new_id(), "insufficient_funds", false),
     ] {
         let result = wallet.pay(payee, amount, vec![b'x'; memo], id, None).await;

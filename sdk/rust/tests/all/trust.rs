@@ -28,7 +28,8 @@ fn unused(next_seq: u64) -> Value {
 
 #[tokio::test]
 async fn no_word_about_a_submission_settles_it() {
-    let kinds = ["void", "seq_used", "id_used", "amount_zero", "cancelled", "id_mismatch", "paid"];
+    let kinds =
+        ["void", "seq_used", "id_used", "invalid_terms", "cancelled", "id_mismatch", "paid"];
     let stages =
         ["void", "certified", "final"].map(|stage| json!({ "result": { "stage": stage } }));
     let check = async |(lie, is_passed_on): (Value, bool)| {

@@ -87,7 +87,7 @@ fn many_addresses_and_many_small_payments_are_bounded() {
     assert!(
         !bench.refuses("192.0.2.1", 101, ErrorKind::FaucetLimit, "at most 100 a day").retryable
     );
-    bench.refuses("192.0.2.1", 0, ErrorKind::AmountZero, "");
+    bench.refuses("192.0.2.1", 0, ErrorKind::InvalidTerms, "");
     bench.ask("2001:db8:1:1::1", 100).unwrap();
     bench.refuses("2001:db8:1:1::2", 1, ErrorKind::FaucetLimit, "2001:db8:1:1::/64 has had 100");
     bench.ask("2001:db8:1:2::1", 100).unwrap();

@@ -130,7 +130,7 @@ impl Tunnel {
     ///
     /// # Errors
     /// `overloaded` if the client's calls fill its share of the tunnel's memory, and
-    /// `body_too_large` if the call does not fit into a network request.
+    /// `request_too_large` if the call does not fit into a network request.
     pub(super) fn enqueue(
         &self,
         method: &str,
@@ -143,7 +143,7 @@ impl Tunnel {
                 "the parameters have {} bytes, which is too long to be forwarded",
                 params.len()
             );
-            return Err(RpcError::new(ErrorKind::BodyTooLarge, text));
+            return Err(RpcError::new(ErrorKind::RequestTooLarge, text));
         }
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
         let share = payer

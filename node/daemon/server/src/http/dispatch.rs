@@ -273,7 +273,7 @@ impl Dispatcher {
             if *count > max {
                 let text = format!("the batch has {count} calls; at most {max} are allowed");
                 return Err(pay_and_refuse(
-                    RpcError::new(ErrorKind::BatchTooLarge, text).with("max", max),
+                    RpcError::new(ErrorKind::RequestTooLarge, text).with("max", max),
                 ));
             }
         }
@@ -569,7 +569,7 @@ fn unauthorized(method: &str) -> RpcError {
         "{method} needs the token in admin.toml of the node's state directory, in the HTTP header \
          Authorization: Bearer TOKEN"
     );
-    RpcError::new(ErrorKind::Unauthorized, text)
+    RpcError::new(ErrorKind::Forbidden, text)
 }
 
 fn websocket_only() -> RpcError {
@@ -581,7 +581,7 @@ fn websocket_only() -> RpcError {
 
 pub(crate) fn body_too_large(got: usize, max: usize) -> RpcError {
     RpcError::new(
-        ErrorKind::BodyTooLarge,
+        ErrorKind::RequestTooLarge,
         format!("the request has at least {got} bytes; at most {max} are allowed"),
     )
     .with("max", max)

@@ -42,9 +42,7 @@ pub(super) fn verify(
     local: IpAddr,
 ) -> Result<Address, RpcError> {
     let bad = |text: String| RpcError::new(ErrorKind::BadLogin, text);
-    let stale = |why| {
-        RpcError::new(ErrorKind::LoginExpired, format!("the login {why}: sign a new challenge"))
-    };
+    let stale = |why| bad(format!("the login {why}: sign a new challenge"));
     let bytes = hex::decode(text).map_err(|_| bad("the login is not hex".to_owned()))?;
     let SignedLogin { login, signature } = SignedLogin::from_bytes(&bytes, MAX_LOGIN_BYTES)
         .map_err(|error| bad(format!("not a signed login: {error}")))?;
@@ -132,18 +130,14 @@ mod tests {
     #[test]
     fn login_holds_for_one_network_one_endpoint_and_one_hour() {
         let at = |time_us| Realm { time_us, ..REALM };
-        let (sibling, expired) = (Realm { node: [9; 32], ..REALM }, Some(ErrorKind::LoginExpired));
+        let (sibling, refused) = (Realm { node: [9; 32], ..REALM }, Some(ErrorKind::BadLogin));
         for (issuer, host, wanted) in [
-            (
-                Realm { genesis_hash: Digest::ZERO, ..REALM },
-                "rpc.example",
-                Some(ErrorKind::BadLogin),
-            ),
-            (sibling, "localhost", expired),
+            (Realm { genesis_hash: Digest::ZERO, ..REALM }, "rpc.example", refused),
+            (sibling, "localhost", refused),
             (sibling, "rpc.example", None),
             (at(REALM.time_us - VALID_US + 1), "localhost", None),
-            (at(REALM.time_us - VALID_US), "localhost", expired),
-            (at(REALM.time_us + SKEW_US + 1), "localhost", expired),
+            (at(REALM.time_us - VALID_US), "localhost", refused),
+            (at(REALM.time_us + SKEW_US + 1), "localhost", refused),
         ] {
             assert_eq!(refusal(&signed(issuer, host)), wanted, "{issuer:?} {host}");
         }

@@ -533,7 +533,7 @@ async fn serve_rpc(request: Request<Incoming>, client: &Client, peer: &Peer) -> 
             Ok(Ok(body)) => body,
             Ok(Err(error)) => {
                 let status = match error.kind {
-                    ErrorKind::BodyTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+                    ErrorKind::RequestTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
                     _ => StatusCode::BAD_REQUEST,
                 };
                 return error_response(status, &error);

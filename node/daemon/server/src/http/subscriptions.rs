@@ -141,7 +141,7 @@ struct Table {
 
 impl Subscriptions {
     pub(crate) fn reserve(&self, max: usize, memory: &Share) -> Result<u64, RpcError> {
-        let too_many = |text| RpcError::new(ErrorKind::TooManySubscriptions, text).with("max", max);
+        let too_many = |text| RpcError::new(ErrorKind::ConnectionFull, text).with("max", max);
         let mut table = lock(&self.table);
         if table.active.len() >= max {
             return Err(too_many(format!(

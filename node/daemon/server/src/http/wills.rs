@@ -33,7 +33,7 @@ impl Wills {
         if let Some(operation) = will.operation {
             if wills.len() >= WILLS_MAX && !wills.contains_key(&will.name) {
                 let text = format!("this connection already has {WILLS_MAX} wills, the maximum");
-                return Err(RpcError::new(ErrorKind::TooManyWills, text).with("max", WILLS_MAX));
+                return Err(RpcError::new(ErrorKind::ConnectionFull, text).with("max", WILLS_MAX));
             }
             check(&signed_operation(&operation, WILL_BYTES_MAX)?, realm)?;
             let charge = memory.take(operation.0.len().saturating_add(ENTRY_BYTES))?;

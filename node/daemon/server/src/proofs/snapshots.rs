@@ -69,13 +69,13 @@ fn requested_triangle(
     let Some(word) = &params.triangle else { return Ok(ShardAddress::ROOT) };
     let parsed = word.0.parse::<ShardAddress>();
     let triangle =
-        parsed.map_err(|error| RpcError::new(ErrorKind::UnknownShard, error.to_string()))?;
+        parsed.map_err(|error| RpcError::new(ErrorKind::InvalidParams, error.to_string()))?;
     match triangle.level() {
         own if own > level => {
             let text = format!(
                 "there is no triangle {triangle}: shards of this network have {level} trits"
             );
-            Err(RpcError::new(ErrorKind::UnknownShard, text))
+            Err(RpcError::new(ErrorKind::InvalidParams, text))
         }
         own if own == level && level > 0 => {
             let text =
@@ -442,7 +442,7 @@ impl Snapshots {
 
     fn known_succession(&self, shard: ShardAddress) -> Result<Arc<Succession>, RpcError> {
         let unknown =
-            || RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"));
+            || RpcError::new(ErrorKind::InvalidParams, format!("there is no shard {shard}"));
         self.node.view.roster.of(shard).ok_or_else(unknown)
     }
 
@@ -568,7 +568,7 @@ impl Snapshots {
         let shard = self.node.shard(&params.shard)?;
         let succession = self.node.view.roster.of(shard).filter(|_| shard == self.node.id().shard);
         let succession = succession.ok_or_else(|| {
-            RpcError::new(ErrorKind::UnknownShard, format!("this node is not in shard {shard}"))
+            RpcError::new(ErrorKind::InvalidParams, format!("this node is not in shard {shard}"))
         })?;
         if to.0 > self.node.handle.status().epoch {
             return Err(RpcError::new(

@@ -189,7 +189,7 @@ impl ProofStore {
     /// triangles that a `Step` proves.
     pub(crate) fn provable(&self, word: &ShardWord) -> Result<ShardAddress, RpcError> {
         let longest = self.held()?.tiling().step_level();
-        let unknown = |text: String| RpcError::new(ErrorKind::UnknownShard, text);
+        let unknown = |text: String| RpcError::new(ErrorKind::InvalidParams, text);
         let triangle =
             word.0.parse::<ShardAddress>().map_err(|error| unknown(error.to_string()))?;
         match triangle.prefix(longest).filter(|step| *step != triangle) {
