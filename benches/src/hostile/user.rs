@@ -10,7 +10,7 @@ use ciborium::Value as Cbor;
 use serde_json::{Value, json};
 use smt_api::client::Client;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::{Account, GasInfo};
+use smt_api::schema::{Account, Resources};
 use smt_base::clock::Clock;
 use smt_harness::eventually;
 use smt_ledger::objects::{
@@ -163,11 +163,12 @@ impl User {
         let own = self.address();
         self.pay(self.registry, OFFER, funding_memo(&own, Some(units)).into())?;
         eventually("the registry has sold storage", PATIENCE, || {
-            let quota =
-                self.client.call_value("smt_getQuota", json!({ "address": self.text(&own) }))?;
+            let resources = self
+                .client
+                .call_value("smt_getResources", json!({ "address": self.text(&own) }))?;
             ensure!(
-                quota.get("units").and_then(Value::as_u64) == Some(units.into()),
-                "the quota is {quota}"
+                resources.pointer("/storage/units").and_then(Value::as_u64) == Some(units.into()),
+                "the key has {resources}"
             );
             Ok(())
         })
@@ -191,9 +192,10 @@ impl User {
     pub(super) fn gas(&self, holders: &[Address]) -> Result<Vec<u64>> {
         let queries: Vec<_> =
             holders.iter().map(|holder| json!({ "address": self.text(holder) })).collect();
-        let balance =
-            |reply| Ok(serde_json::from_value::<GasInfo>(result_of(reply)?.clone())?.balance.0);
-        self.batch("smt_getGas", &queries)?.iter().map(balance).collect()
+        let balance = |reply| {
+            Ok(serde_json::from_value::<Resources>(result_of(reply)?.clone())?.gas.balance.0)
+        };
+        self.batch("smt_getResources", &queries)?.iter().map(balance).collect()
     }
 
     /// The money that these addresses have together.

@@ -292,11 +292,7 @@ macro_rules! for_each_method {
                     schema::OperationQuery => schema::OperationRecord,
                     Read, Redacted, 2, None,
                     &[LoginRequired, BadAddress, UnknownObject, UnknownOperation, ShardUnavailable],
-                    "An operation that has run, with its outcome.";
-                "smt_getOperationAt", GetOperationAt, get_operation_at, Custom, Followers, Past,
-                    schema::OrdinalQuery => schema::OperationRecord,
-                    Read, Redacted, 10, None, &[LoginRequired, UnknownOperation, ShardUnavailable],
-                    "The operation that has run at an ordinal, with its outcome.";
+                    "An operation that has run, with its outcome, by its id or its ordinal.";
                 "smt_getTrace", GetTrace, get_trace, Custom, Never, Nothing,
                     schema::TraceQuery => schema::Trace,
                     Read, Redacted, 20, None,
@@ -335,16 +331,10 @@ macro_rules! for_each_method {
                     schema::ProgramQuery => schema::ProgramReply as Verified,
                     Read, Anyone, 10, None, &[BadAddress, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
-                "smt_getQuota", GetQuota, get_quota, Custom, Followers, Present,
-                    schema::HolderQuery => schema::QuotaInfo,
+                "smt_getResources", GetResources, get_resources, Custom, Followers, Present,
+                    schema::HolderQuery => schema::Resources,
                     Read, Anyone, 2, None, &[BadAddress, ShardUnavailable],
-                    "The storage of an object, or of a key in one shard: units, use, \
-                     deposit, and the present price.";
-                "smt_getGas", GetGas, get_gas, Custom, Followers, Present,
-                    schema::HolderQuery => schema::GasInfo,
-                    Read, Anyone, 2, None, &[BadAddress, ShardUnavailable],
-                    "The gas of an object, or of a key in one shard: the balance, and the \
-                     rates at which an object pays for its callers.";
+                    "The gas and the storage of an object, or of a key in one shard.";
                 "smt_getObjectState", GetObjectState, get_object_state,
                     Live(object), Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
@@ -481,13 +471,8 @@ macro_rules! for_each_method {
                      links. `smt-node restart` reads that copy while the node runs.";
                 "smt_getPeers", GetPeers, get_peers, Own, Never, Nothing,
                     schema::Empty => schema::Peers,
-                    Read, Anyone, 1, None, &[],
-                    "The peers of this node.";
-                "smt_getBootnodes", GetBootnodes, get_bootnodes, Own, Never, Nothing,
-                    schema::Empty => schema::Bootnodes,
                     Read, Anyone, 5, None, &[],
-                    "Addresses through which a new node can join. Each is signed by its replica, \
-                     so the endpoint need not be trusted.";
+                    "The peers of this node, and the addresses through which a new node can join.";
                 "smt_faucet", CallFaucet, faucet, Custom, Replicas, Nothing,
                     schema::Faucet => schema::Submitted,
                     Write, Anyone, 50, None,

@@ -47,8 +47,8 @@ pub use objects::{
     AnswerEvent, AssetKind, ENTRIES_LIMIT_MAX, FailedReply, MessageOutcome, OPERATIONS_LIMIT_MAX,
     ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery, ObjectQuery, ObjectState,
     ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations,
-    OperationsQuery, OrdinalQuery, Origin, OutcomeQuery, ProgramQuery, ProgramReply, ReadMode,
-    ReadObject, RecordQuery, Refusal, ReplayQuery, Replayed, SCHEDULED_LISTED_MAX, ScheduleError,
+    OperationsQuery, Origin, OutcomeQuery, ProgramQuery, ProgramReply, ReadMode, ReadObject,
+    RecordQuery, Refusal, ReplayQuery, Replayed, SCHEDULED_LISTED_MAX, ScheduleError,
     ScheduledCall, ScheduledCalls, Sent, ShardTime, StateEntry, SubmitOperation, Touched,
 };
 pub use requests::{
@@ -56,7 +56,7 @@ pub use requests::{
     VerdictReply,
 };
 pub use seats::{BudgetsInfo, Change, OwnApproval, Seat, SeatCandidate, Seats};
-pub use storage::{HolderQuery, QUOTA_PROGRAMS_MAX, QuotaInfo};
+pub use storage::{HolderQuery, QUOTA_PROGRAMS_MAX, QuotaInfo, Resources};
 pub use trace::{TRACE_DEPTH_MAX, TRACE_STEPS_MAX, Trace, TraceProgress, TraceQuery, TraceStep};
 
 use crate::describe::{inline_schema, names};
@@ -753,13 +753,9 @@ pub struct Peer {
 pub struct Peers {
     /// Known peers, without this node.
     pub peers: Vec<Peer>,
-}
-
-/// Reply of `smt_getBootnodes`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Bootnodes {
-    /// The signed address records of up to 64 replicas, canonical bytes.
-    pub records: Vec<HexBytes>,
+    /// The address records of up to 64 replicas, in canonical bytes. Each is signed by its replica,
+    /// so a node that joins need not trust the endpoint.
+    pub bootnodes: Vec<HexBytes>,
 }
 
 /// The faucet's settings.

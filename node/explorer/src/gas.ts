@@ -15,8 +15,8 @@ export const LEAST_GAS = 2n * CALL_GAS;
 /** The approximate cost of a chat message. Estimates use it when they have no past calls. */
 export const SIMPLE_CALL_GAS = 190_000n;
 
-/** Reply of `smt_getGas`: the gas of an object or a key. */
-export interface GasInfo {
+/** The gas of an object or a key. */
+interface GasInfo {
   /** The address that owns this gas. An object created by an object uses its creator's gas. */
   sponsor: string;
   balance: string;
@@ -30,6 +30,12 @@ export interface GasInfo {
   guests_allowance: string;
   /** Whether scheduled calls are waiting for more gas. */
   waits_for_gas: boolean;
+}
+
+/** Reply of `smt_getResources`. */
+export interface Resources {
+  gas: GasInfo;
+  storage: { units: number; deposit: string; used_bytes: string; capacity_bytes: string };
 }
 
 /** Returns the price of `gas` in base units of money, rounded up. `fee` is the payment fee. */

@@ -180,7 +180,7 @@ impl PeersCommand {
     /// # Errors
     /// The node does not answer.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
-        let Peers { mut peers } = self.asked.client()?.call::<GetPeers>(&Empty {})?;
+        let Peers { mut peers, .. } = self.asked.client()?.call::<GetPeers>(&Empty {})?;
         // List replicas first, in the order of their shards, and then the other peers.
         peers.sort_by_key(|peer| {
             (peer.shard.is_none(), peer.shard.clone().map(|shard| shard.0), peer.replica)

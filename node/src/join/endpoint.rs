@@ -3,7 +3,7 @@
 //! The bootnodes are taken from signed [address records](AddressRecord).
 
 use anyhow::{Context as _, bail, ensure};
-use smt_api::methods::{GetBootnodes, GetHandOvers};
+use smt_api::methods::{GetHandOvers, GetPeers};
 use smt_api::schema::{Empty, GenesisReply, HandOversQuery};
 use smt_api::wire::HexBytes;
 use smt_api::{Client, ClientError};
@@ -99,7 +99,7 @@ pub(super) fn bootnodes(
     shard: ShardAddress,
 ) -> anyhow::Result<Vec<PeerAddr>> {
     let reply =
-        client.call::<GetBootnodes>(&Empty {}).context("cannot fetch the addresses of replicas")?;
+        client.call::<GetPeers>(&Empty {}).context("cannot fetch the addresses of replicas")?;
     let roster = Roster::new(&of.network);
     let learn_seats = |shard: ShardAddress| {
         let reply = client.call::<GetHandOvers>(&HandOversQuery { shard: shard.into() }).ok()?;
@@ -108,7 +108,7 @@ pub(super) fn bootnodes(
             .iter()
             .try_for_each(|hand_over| roster.take(hand_over, &RealChecker).ok().map(drop))
     };
-    let chosen = choose(signed_records(&reply.records, of.hash, &roster, learn_seats), shard);
+    let chosen = choose(signed_records(&reply.bootnodes, of.hash, &roster, learn_seats), shard);
     ensure!(
         !chosen.is_empty(),
         "{} has sent no address that a replica of this network has signed; use another endpoint, \

@@ -310,11 +310,11 @@ impl Session {
     }
 
     pub(super) fn gas(&self, holder: &Address) -> Result<GasInfo, Failure> {
-        self.remote.call::<methods::GetGas>(&self.holder_query(holder))
+        Ok(self.remote.call::<methods::GetResources>(&self.holder_query(holder))?.gas)
     }
 
     pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
-        self.remote.call::<methods::GetQuota>(&self.holder_query(holder))
+        Ok(self.remote.call::<methods::GetResources>(&self.holder_query(holder))?.storage)
     }
 
     /// Polls a quota until `is_wanted` holds. Returns `None` if it still does not after `timeout`.

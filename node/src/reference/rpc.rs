@@ -335,6 +335,9 @@ fn call_example(method: &MethodSpec) -> Value {
                 "limit": 10
             })
         }
+        "smt_getOperation" => {
+            json!({ "id": hex::encode(example::signed_operation().operation.id().0.0) })
+        }
         "smt_getEpochs" => json!({ "cursor": EXAMPLE_CURSOR, "timeout_ms": TIMEOUT_MS_DEFAULT }),
         _ => realistic("", (method.params.example)()),
     }

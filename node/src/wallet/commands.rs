@@ -306,7 +306,7 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     if found != wanted {
         return Err(bad_address(format!(
             "{what} belongs to another network: its prefix is {} instead of {}. --network \
-                 chooses the network, and `wallet list` shows your own keys with its prefix",
+             chooses the network, and `wallet list` shows your own keys with its prefix",
             found.as_str(),
             wanted.as_str()
         )));

@@ -4,8 +4,8 @@ use crate::support::net::{Caller, Endpoint, LONG, Local, Net, Rng, eventually, n
 use serde_json::json;
 use smt_api::methods;
 use smt_api::schema::{
-    Activity, ActivityQuery, ActivityStep, ById, Empty, LISTED_MAX, OperationsQuery, OrdinalQuery,
-    WaitFor,
+    Activity, ActivityQuery, ActivityStep, ById, Empty, LISTED_MAX, OperationQuery,
+    OperationsQuery, WaitFor,
 };
 use smt_api::wire::{Decimal, Hex32};
 use smt_types::ShardAddress;
@@ -104,11 +104,8 @@ fn operations_are_listed_and_paged_backwards(near: &Endpoint, far: &Endpoint) {
     );
     assert_eq!(seen.operations[0].method_name.as_deref(), Some("add"));
     assert_eq!((&seen.objects[0].object, seen.objects[0].operations.0), (&caller.object, 25));
-    let query = OrdinalQuery { ordinal: Decimal(ordinals[0]), shard: None };
-    assert_eq!(
-        far.client.call::<methods::GetOperationAt>(&query).unwrap().id,
-        seen.operations[0].id
-    );
+    let query = OperationQuery { ordinal: Some(Decimal(ordinals[0])), ..OperationQuery::default() };
+    assert_eq!(far.client.call::<methods::GetOperation>(&query).unwrap().id, seen.operations[0].id);
 
     // Another object is busy afterwards. Calls of a method that it lacks are operations too.
     let registry =

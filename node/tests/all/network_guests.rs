@@ -1,4 +1,4 @@
-//! Guests' calls at the gateway, `smt_simulate` and `smt_getGas`, on networks with prices.
+//! Guests' calls at the gateway, `smt_simulate` and `smt_getResources`, on networks with prices.
 
 use crate::network_programs::object;
 use crate::support::join::{Home, Network, SEED};
@@ -7,7 +7,7 @@ use crate::support::net::{
 };
 use crate::support::socket::Socket;
 use serde_json::{Value, json};
-use smt_api::methods::{GetGas, GetOperation, Simulate};
+use smt_api::methods::{GetOperation, GetResources, Simulate};
 use smt_api::schema::{
     self, GasInfo, HolderQuery, OperationQuery, OperationResult, SimulateQuery, WaitFor,
 };
@@ -48,8 +48,9 @@ fn priced() -> (Home, Network, Net) {
 
 fn gas(at: &Endpoint, address: &AddressText) -> GasInfo {
     eventually("the gas", LONG, || {
-        at.client.call::<GetGas>(&HolderQuery { address: address.clone(), shard: None })
+        at.client.call::<GetResources>(&HolderQuery { address: address.clone(), shard: None })
     })
+    .gas
 }
 
 /// Buys gas in the endpoint's shard, with a payer's payment number `seq`.
@@ -159,7 +160,11 @@ fn a_sponsor_pays_only_for_guests_calls_that_pass_their_trial() {
     let done = following.operate(&first).unwrap();
     assert_eq!((from_cbor(&done.answer), done.guest), (json!(1), Some(true)));
     let record = |id| {
-        let query = OperationQuery { id, object: Some(table.clone()) };
+        let query = OperationQuery {
+            id: Some(id),
+            object: Some(table.clone()),
+            ..OperationQuery::default()
+        };
         eventually("the record", LONG, || at.client.call::<GetOperation>(&query))
     };
     let (cost, payer) = (record(done.id).gas.unwrap().0, record(done.id).payer);

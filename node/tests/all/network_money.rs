@@ -110,7 +110,10 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     );
     let by_id = at
         .client
-        .call::<methods::GetOperation>(&OperationQuery { id: all[6].id, object: None })
+        .call::<methods::GetOperation>(&OperationQuery {
+            id: Some(all[6].id),
+            ..OperationQuery::default()
+        })
         .unwrap();
     let replayed = object(at, &wallet, &["replay", &escrow.0, &by_id.ordinal.to_string()]);
     assert!(by_id.ordinal == all[6].ordinal && replayed["touched"][0].is_object(), "{replayed}");

@@ -124,7 +124,8 @@ fn an_operation_runs_once_and_its_effect_can_be_proven() {
     }
     let record = far.client.call::<methods::GetOperation>(&OperationQuery {
         object: Some(object.clone()),
-        id: signed.operation.id().0.into(),
+        id: Some(signed.operation.id().0.into()),
+        ..OperationQuery::default()
     });
     let record = record.unwrap();
     assert_eq!(

@@ -108,7 +108,25 @@ fn calls(known: &Value) -> Vec<(&'static str, Value)> {
         });
         (row.name, params.collect())
     };
-    METHODS.iter().zip(document["methods"].as_array().unwrap()).map(call).collect()
+    METHODS
+        .iter()
+        .zip(document["methods"].as_array().unwrap())
+        .map(call)
+        .flat_map(by_id_and_by_ordinal)
+        .collect()
+}
+
+/// Splits a call that has both `id` and `ordinal` in two, because they exclude each other.
+fn by_id_and_by_ordinal((name, params): (&'static str, Value)) -> Vec<(&'static str, Value)> {
+    if params.get("id").is_none() || params.get("ordinal").is_none() {
+        return vec![(name, params)];
+    }
+    let without = |field: &str| {
+        let mut params = params.clone();
+        params.as_object_mut().unwrap().remove(field);
+        (name, params)
+    };
+    vec![without("ordinal"), without("id")]
 }
 
 /// The methods whose reply or error has the secret.
@@ -344,24 +362,14 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     following.wait_until("is ready", |info| info.readiness == Readiness::Ready);
 
     // Clients. Those who may see it ask first, so that caches and shared watches have it.
-    let of_log = BTreeSet::from([
-        "smt_getOperation",
-        "smt_getOperationAt",
-        "smt_getOperations",
-        "smt_replayOperation",
-    ]);
+    let of_log = BTreeSet::from(["smt_getOperation", "smt_getOperations", "smt_replayOperation"]);
     let of_owner = &of_log | &["smt_getObjectState", "smt_getObjectProof"].into();
     for at in [near, far, &following] {
         let viewers = [Some(&owner.key), Some(&member), Some(&stranger.key), None];
         let methods = viewers.map(|key| telling_methods(&client(at, key), &known));
         assert_eq!(
             methods,
-            [
-                of_owner.clone(),
-                ["smt_getOperation", "smt_getOperationAt", "smt_readObject"].into(),
-                [].into(),
-                [].into()
-            ]
+            [of_owner.clone(), ["smt_getOperation", "smt_readObject"].into(), [].into(), [].into()]
         );
         let topics = viewers
             .map(|key| subscribe(at, key, &known))

@@ -374,8 +374,8 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     // The pool has gas, and pays for its callers, who are all guests.
     let funds = dev
         .proxy()
-        .forward(&json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_getGas", "params": { "address": pool["pool"] } }));
-    let funds = ["balance", "guests_rate"].map(|name| number(&funds["result"][name]));
+        .forward(&json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_getResources", "params": { "address": pool["pool"] } }));
+    let funds = ["balance", "guests_rate"].map(|name| number(&funds["result"]["gas"][name]));
     // Each of the two wallets may have given it the first gas.
     let is_expected = |gifts| funds == [gifts * smt_pool::FIRST_GAS, smt_pool::GUESTS_RATE];
     assert!(is_expected(1) || is_expected(2), "{funds:?}");

@@ -234,7 +234,9 @@ class AsyncConnection:
         # This only validates the address.
         split_address(address)
         async with self._endpoints.within(Deadline(timeout)) as deadline:
-            return await self._endpoints.insist(read_gas, deadline, "smt_getGas", address=address)
+            return await self._endpoints.insist(
+                read_gas, deadline, "smt_getResources", address=address
+            )
 
     async def give_gas(
         self, object: Address, gas: int, signer: Signer, *, timeout: float | None = None

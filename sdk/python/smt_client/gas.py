@@ -42,10 +42,11 @@ class Simulation(Generic[_T]):
 
 
 def read_gas(reply: Reply) -> Gas:
-    """Parses a reply to `smt_getGas`."""
+    """Parses the gas in a reply to `smt_getResources`."""
+    gas = reply.part("gas")
     return Gas(
-        reply.address("sponsor"),
-        *map(reply.number, ("balance", "kept", "member_rate", "guests_rate")),
+        gas.address("sponsor"),
+        *map(gas.number, ("balance", "kept", "member_rate", "guests_rate")),
     )
 
 

@@ -45,9 +45,10 @@ impl Connection {
     /// returns its gas in the endpoint's shard.
     pub async fn gas(&self, address: Address) -> Result<Gas> {
         let read = |reply: Value| {
+            let gas = &reply["gas"];
             let [balance, kept, member, guests] =
-                ["balance", "kept", "member_rate", "guests_rate"].map(|name| field(&reply, name));
-            let sponsor = field(&reply, "sponsor")?;
+                ["balance", "kept", "member_rate", "guests_rate"].map(|name| field(gas, name));
+            let sponsor = field(gas, "sponsor")?;
             Ok(Gas {
                 sponsor,
                 balance: balance?,
@@ -56,7 +57,7 @@ impl Connection {
                 guests_rate: guests?,
             })
         };
-        self.fetch("smt_getGas", &json!({ "address": address.to_string() }), read).await
+        self.fetch("smt_getResources", &json!({ "address": address.to_string() }), read).await
     }
 }
 

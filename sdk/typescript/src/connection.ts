@@ -411,7 +411,10 @@ export class Connection {
   async gas(address: Address, options?: WaitOptions): Promise<Gas> {
     // Called only to validate the address.
     addressBytes(address);
-    return this.repeat(async () => readGas(await this.call("smt_getGas", { address })), options);
+    return this.repeat(
+      async () => readGas(await this.call("smt_getResources", { address })),
+      options,
+    );
   }
 
   /** Gives gas to an object. The gas comes from the signer's balance in the object's shard. */

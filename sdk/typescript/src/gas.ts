@@ -33,12 +33,12 @@ export interface Cost {
 export type Simulation<T> = Cost &
   ({ answer: T; error?: undefined } | { answer?: undefined; error: SmtError });
 
-/** Reads the reply of `smt_getGas`. @internal */
-export function readGas(reply: unknown): Gas {
-  const number = (name: string) => u64Field(reply, name);
+/** Reads the gas in the reply of `smt_getResources`. @internal */
+export function readGas(reply: any): Gas {
+  const number = (name: string) => u64Field(reply?.gas, name);
   const rates = { memberRate: number("member_rate"), guestsRate: number("guests_rate") };
   return {
-    sponsor: textField(reply, "sponsor"),
+    sponsor: textField(reply?.gas, "sponsor"),
     balance: number("balance"),
     kept: number("kept"),
     ...rates,

@@ -1,13 +1,13 @@
-//! The RPC types of `smt_getGas`, which returns the gas balance of an object or key, and of
-//! `smt_simulate`, which runs a call without changing anything, to find its result and cost.
+//! The RPC types for the gas of an object or key, and those of `smt_simulate`, which runs a call
+//! without changing anything, to find its result and cost.
 
 use crate::error::RpcError;
 use crate::wire::{AddressText, Decimal, HexBytes};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Reply of `smt_getGas`. On a network without prices, the balance is always 0 and calls need no
-/// gas.
+/// The gas of an object or a key. On a network without prices, the balance is always 0 and calls
+/// need no gas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GasInfo {
     /// Address of the object or key.

@@ -47,25 +47,21 @@ pub struct OperationResult {
     pub guest: Option<bool>,
 }
 
-/// Request of `smt_getOperation`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// Request of `smt_getOperation`. Give either `id` or `ordinal`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OperationQuery {
     /// The id of the operation, or of the payment, message or reply that has caused it.
-    pub id: Hex32,
-    /// Address of the object. Without it, the node queries all shards.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<Hex32>,
+    /// Address of the operation's object, which determines the shard.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<AddressText>,
-}
-
-/// Request of `smt_getOperationAt`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct OrdinalQuery {
     /// The operation's number in the log of its shard.
-    pub ordinal: Decimal<u64>,
-    /// The shard whose log is meant. By default, the first shard that has an operation with this
-    /// ordinal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ordinal: Option<Decimal<u64>>,
+    /// The shard to ask if `object` is left out. Without both, the node queries all shards, and
+    /// answers from the first that has such an operation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardWord>,
 }

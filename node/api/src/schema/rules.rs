@@ -24,8 +24,6 @@ impl Check for schema::HolderQuery {}
 impl Check for schema::LogFilter {}
 impl Check for schema::ObjectProofQuery {}
 impl Check for schema::ObjectQuery {}
-impl Check for schema::OperationQuery {}
-impl Check for schema::OrdinalQuery {}
 impl Check for schema::ProgramQuery {}
 impl Check for schema::ReadObject {}
 impl Check for schema::RecordQuery {}
@@ -95,10 +93,19 @@ impl Check for schema::EpochsQuery {
     }
 }
 
+fn check_id_or_ordinal(has_id: bool, has_ordinal: bool) -> Result<(), String> {
+    if has_id == has_ordinal { Err("give either `id` or `ordinal`".to_owned()) } else { Ok(()) }
+}
+
+impl Check for schema::OperationQuery {
+    fn check(&self) -> Result<(), String> {
+        check_id_or_ordinal(self.id.is_some(), self.ordinal.is_some())
+    }
+}
+
 impl Check for schema::TraceQuery {
     fn check(&self) -> Result<(), String> {
-        let has_one = self.id.is_some() != self.ordinal.is_some();
-        if has_one { Ok(()) } else { Err("give either `id` or `ordinal`".to_owned()) }
+        check_id_or_ordinal(self.id.is_some(), self.ordinal.is_some())
     }
 }
 

@@ -1,11 +1,12 @@
-//! The types of `smt_getQuota`, which tells a client how much storage an object or key has, how
-//! much of it is used, and what more storage would cost.
+//! The types of `smt_getResources`, which tells a client how much gas and storage an object or key
+//! has, and what more storage would cost.
 
+use super::GasInfo;
 use crate::wire::{AddressText, Decimal, Hex32, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The maximum number of programs that a reply of `smt_getQuota` lists.
+/// The maximum number of programs that a reply of `smt_getResources` lists.
 pub const QUOTA_PROGRAMS_MAX: usize = 100;
 
 /// A request about the storage or gas of an object or a key.
@@ -20,7 +21,16 @@ pub struct HolderQuery {
     pub shard: Option<ShardWord>,
 }
 
-/// Reply of `smt_getQuota`.
+/// Reply of `smt_getResources`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Resources {
+    /// The gas that is left, and the rates at which an object pays for its callers.
+    pub gas: GasInfo,
+    /// The units of storage, their use and deposit, and the present price.
+    pub storage: QuotaInfo,
+}
+
+/// The storage of an object or a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct QuotaInfo {
     /// Address of the object or key.

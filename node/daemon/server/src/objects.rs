@@ -25,7 +25,7 @@ use errors::{Rejected, failed, late, of_failure, paused, unordered};
 use log::{Log, PAGE_BYTES};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
-use smt_api::wire::{Decimal, HexBytes};
+use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::{Column, Done, Unordered, stored};
 use smt_ledger::objects::{
     Asset, Attempt, Description, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection,
@@ -196,11 +196,22 @@ impl Objects {
         &self,
         params: schema::OperationQuery,
     ) -> Result<OperationRecord, RpcError> {
-        let id = trace::operation_id(&self.node.committed(), params.id);
         let object = params.object.map(|object| self.node.address(&object)).transpose()?;
         if let Some(object) = &object {
             self.objects_with(object).await?;
         }
+        match params.id {
+            Some(id) => self.operation_by_id(id, object).await,
+            None => self.operation_by_ordinal(params.ordinal.unwrap_or_default().0, object).await,
+        }
+    }
+
+    async fn operation_by_id(
+        &self,
+        id: Hex32,
+        object: Option<Address>,
+    ) -> Result<OperationRecord, RpcError> {
+        let id = trace::operation_id(&self.node.committed(), id);
         let unknown = || {
             RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"))
         };
@@ -208,14 +219,14 @@ impl Objects {
         self.newest_log().await?.operation_at(ordinal, object).ok_or_else(unknown)
     }
 
-    pub(crate) async fn get_operation_at(
+    async fn operation_by_ordinal(
         &self,
-        params: schema::OrdinalQuery,
+        ordinal: u64,
+        object: Option<Address>,
     ) -> Result<OperationRecord, RpcError> {
         let log = self.newest_log().await?;
         let found =
-            getters::run(LineId::Ordinals, move || log.operation_at(params.ordinal.0, None))
-                .await?;
+            getters::run(LineId::Ordinals, move || log.operation_at(ordinal, object)).await?;
         found.ok_or_else(|| {
             RpcError::new(ErrorKind::UnknownOperation, "no operation with this ordinal is here")
         })
@@ -681,55 +692,54 @@ impl Objects {
         }
     }
 
-    pub(crate) async fn get_quota(
+    pub(crate) async fn get_resources(
         &self,
         params: schema::HolderQuery,
-    ) -> Result<schema::QuotaInfo, RpcError> {
+    ) -> Result<schema::Resources, RpcError> {
         let holder = self.node.address(&params.address)?;
         let live = self.node.handle.live_objects()?;
-        let quota = live.quota(&holder);
-        Ok(schema::QuotaInfo {
-            address: self.node.address_text(&holder),
+        Ok(schema::Resources { gas: self.gas(&live, &holder), storage: self.quota(&live, &holder) })
+    }
+
+    fn quota(&self, live: &LiveObjects, holder: &Address) -> schema::QuotaInfo {
+        let quota = live.quota(holder);
+        schema::QuotaInfo {
+            address: self.node.address_text(holder),
             units: quota.units,
             deposit: Decimal(quota.deposit.0),
-            used_bytes: Decimal(live.usage(&holder).bytes()),
-            capacity_bytes: Decimal(live.capacity(&holder)),
+            used_bytes: Decimal(live.usage(holder).bytes()),
+            capacity_bytes: Decimal(live.capacity(holder)),
             units_in_use: live.units_in_use(),
             price: live.unit_price().map(|price| Decimal(price.0)),
             programs: live
-                .uploads(&holder, QUOTA_PROGRAMS_MAX)
+                .uploads(holder, QUOTA_PROGRAMS_MAX)
                 .into_iter()
                 .map(Into::into)
                 .collect(),
-        })
+        }
     }
 
-    pub(crate) async fn get_gas(
-        &self,
-        params: schema::HolderQuery,
-    ) -> Result<schema::GasInfo, RpcError> {
-        let (address, live) =
-            (self.node.address(&params.address)?, self.node.handle.live_objects()?);
-        let sponsor = live.sponsor(&address);
+    fn gas(&self, live: &LiveObjects, holder: &Address) -> schema::GasInfo {
+        let sponsor = live.sponsor(holder);
         let gas = live.gas(&sponsor);
         // The all-zero address stands for an arbitrary guest.
         let guests = live.funds(
-            &address,
+            holder,
             &Address::default(),
             Payer::Object,
-            self.node.time_for_calls_us(&live),
+            self.node.time_for_calls_us(live),
         );
-        let of_object = |gas| Decimal(if address.is_object() { gas } else { 0 });
-        Ok(schema::GasInfo {
-            address: self.node.address_text(&address),
+        let of_object = |gas| Decimal(if holder.is_object() { gas } else { 0 });
+        schema::GasInfo {
+            address: self.node.address_text(holder),
             sponsor: self.node.address_text(&sponsor),
             balance: Decimal(gas.balance),
             kept: of_object(live.reserve(&sponsor)),
             member_rate: of_object(gas.rates.member),
             guests_rate: of_object(gas.rates.guests),
             guests_allowance: of_object(guests.map_or(0, |funds| funds.allowance)),
-            waits_for_gas: live.waits_for_gas(&address),
-        })
+            waits_for_gas: live.waits_for_gas(holder),
+        }
     }
 
     pub(crate) async fn get_object_proof(

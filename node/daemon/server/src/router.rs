@@ -44,7 +44,7 @@ use smt_api::check::decode;
 use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{self, Forwarding, MethodDef};
-use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
+use smt_api::wire::{AddressText, Hex32, HexBytes, ShardWord};
 use smt_api::{for_each_method, schema};
 use smt_gossip::REQUEST_BYTES_MAX;
 use smt_replica::peers::forwarded::{self, Call, Submit};
@@ -382,13 +382,13 @@ impl Router {
         Ok(history)
     }
 
-    /// Routes a query about an address's storage or gas. For an object, it goes to the object's
+    /// Routes a query about an address's storage and gas. For an object, it goes to the object's
     /// shard. A key can hold storage and gas in every shard, so it gets the answer for the shard
     /// that the query names, or else for this node's.
-    async fn ask_about_holder<M: Local<Params = schema::HolderQuery>>(
+    async fn get_resources(
         &self,
-        params: M::Params,
-    ) -> Result<M::Reply, RpcError> {
+        params: schema::HolderQuery,
+    ) -> Result<schema::Resources, RpcError> {
         let named = params.shard.as_ref().map(|shard| self.node.shard(shard)).transpose()?;
         let shard = match (self.node.address(&params.address)?.is_object(), named) {
             (true, None) => self.node.home(&params.address)?,
@@ -397,9 +397,9 @@ impl Router {
                 return Err(RpcError::new(ErrorKind::InvalidParams, text));
             }
             (false, Some(shard)) => shard,
-            (false, None) => return self.answer_here::<M>(params).await,
+            (false, None) => return self.answer_here::<methods::GetResources>(params).await,
         };
-        self.answer_in::<M>(shard, LIVE, params).await
+        self.answer_in::<methods::GetResources>(shard, LIVE, params).await
     }
 
     /// If the request names no shard, it merges the answers of all shards in this node's district.
@@ -426,15 +426,18 @@ impl Router {
         }
     }
 
-    /// Asks the shard `home` for an operation, or all shards that may have it if `home` is `None`.
-    /// `by` is "id" or "ordinal", for the error message.
-    async fn find_operation<M: Local<Params: Clone + Sync>>(
+    /// Asks the shard that the query names for an operation, or else all shards that may have it.
+    async fn find_operation(
         &self,
-        home: Option<ShardAddress>,
-        by: &str,
-        params: M::Params,
-    ) -> Result<M::Reply, RpcError> {
-        let ask = |shard| self.answer_in::<M>(shard, LIVE, params.clone()).boxed();
+        params: schema::OperationQuery,
+    ) -> Result<schema::OperationRecord, RpcError> {
+        let home = match (&params.object, &params.shard) {
+            (Some(object), _) => Some(self.node.home(object)?),
+            (None, Some(shard)) => Some(self.node.shard(shard)?),
+            (None, None) => None,
+        };
+        let ask =
+            |shard| self.answer_in::<methods::GetOperation>(shard, LIVE, params.clone()).boxed();
         let (found, caveat) = match home {
             Some(home) => (ask(home).await.map_err(|error| vec![error]), String::new()),
             None => (self.forwarder.search(None, ask).await, self.forwarder.homes.caveat()),
@@ -444,6 +447,7 @@ impl Router {
             // may have the operation.
             let inconclusive =
                 errors.into_iter().rfind(|error| error.kind != ErrorKind::UnknownOperation);
+            let by = if params.id.is_some() { "id" } else { "ordinal" };
             let text = format!("no operation with this {by} has run{caveat}");
             inconclusive.unwrap_or_else(|| RpcError::new(ErrorKind::UnknownOperation, text))
         })
@@ -465,15 +469,14 @@ impl Router {
     /// On a closed network, the lookup of the call admits only the caller and the object's owner.
     async fn get_trace(&self, params: schema::TraceQuery) -> Result<schema::Trace, RpcError> {
         let shard = self.node.home(&params.object)?;
-        let call = if let Some(id) = params.id {
-            // The call may have destroyed its object, so ask only for the shard.
-            let query = schema::OperationQuery { id, object: None };
-            self.find_operation::<methods::GetOperation>(Some(shard), "id", query).await?
-        } else {
-            let ordinal = params.ordinal.unwrap_or(Decimal(0));
-            let query = schema::OrdinalQuery { ordinal, shard: Some(shard.into()) };
-            self.find_operation::<methods::GetOperationAt>(Some(shard), "ordinal", query).await?
+        // The call may have destroyed its object, so ask only for the shard.
+        let query = schema::OperationQuery {
+            id: params.id,
+            object: None,
+            ordinal: params.ordinal,
+            shard: Some(shard.into()),
         };
+        let call = self.find_operation(query).await?;
         self.tracer.trace(shard, call.id).await
     }
 
@@ -603,13 +606,11 @@ implement!(Local::answer(router, params) {
     CallFaucet => router.faucet.faucet(params),
     GetOperation => router.get_operation(params),
     GetTrace => router.get_trace(params),
-    GetOperationAt => router.objects.get_operation_at(params),
     GetOperations => router.objects.get_operations(params),
     ReadObject => router.objects.read_object(params),
     GetObject => router.objects.get_object(params),
     GetProgram => router.objects.get_program(params),
-    GetQuota => router.objects.get_quota(params),
-    GetGas => router.objects.get_gas(params),
+    GetResources => router.objects.get_resources(params),
     Simulate => router.objects.simulate(params),
     GetObjectState => router.objects.get_object_state(params),
     GetScheduledCalls => router.objects.get_scheduled_calls(params),
@@ -629,7 +630,6 @@ implement!(Local::answer(router, params) {
     GetNodeInfo => router.status.node_info(params),
     GetTime => router.status.get_time(params),
     GetPeers => router.status.get_peers(params),
-    GetBootnodes => router.status.get_bootnodes(params),
     GetDevelopmentAccounts => router.status.get_development_accounts(params),
     CopyStore => router.committee.copy_store(params),
     GetSeats => router.committee.get_seats(params),
@@ -656,17 +656,9 @@ implement!(Routed::call(router, params) {
         router.answer_in::<Self>(object.shard(router.node.level()), LIVE, params)
     },
     GetTransaction => router.lookup.find_with_credit(params.id, Search::EveryReplica),
-    GetOperation => {
-        let home = params.object.as_ref().map(|object| router.node.home(object)).transpose()?;
-        router.find_operation::<Self>(home, "id", params)
-    },
-    GetOperationAt => {
-        let home = params.shard.as_ref().map(|shard| router.node.shard(shard)).transpose()?;
-        router.find_operation::<Self>(home, "ordinal", params)
-    },
+    GetOperation => router.find_operation(params),
     GetTrace => router.answer_here::<Self>(params),
-    GetQuota => router.ask_about_holder::<Self>(params),
-    GetGas => router.ask_about_holder::<Self>(params),
+    GetResources => router.get_resources(params),
     GetActivity => router.get_activity(params),
     GetReplica => router.status.get_replica(params),
     GetLink => router.snapshots.link(params),

@@ -171,17 +171,9 @@ impl Status {
                     .map(|time| Decimal(u64::try_from(time.as_micros()).unwrap_or(u64::MAX))),
             }
         });
-        Ok(schema::Peers { peers: peers.collect() })
-    }
-
-    /// Returns the signed addresses of replicas in this node's district, through which a new node
-    /// can join.
-    pub(crate) async fn get_bootnodes(
-        &self,
-        _: schema::Empty,
-    ) -> Result<schema::Bootnodes, RpcError> {
-        let records = self.node.view.records.page(district(self.node.id().shard), None);
-        Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
+        let records = view.records.page(district(self.node.id().shard), None);
+        let bootnodes = records.into_iter().map(HexBytes).collect();
+        Ok(schema::Peers { peers: peers.collect(), bootnodes })
     }
 
     pub(crate) async fn get_development_accounts(

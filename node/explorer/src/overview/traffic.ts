@@ -14,7 +14,7 @@ import {
   t,
   Wallet,
 } from "../../../../sdk/typescript/src/index.js";
-import { type GasInfo, purchaseMemo } from "../gas.js";
+import { purchaseMemo, type Resources } from "../gas.js";
 import { moneyText } from "../ui/money.js";
 import { type Activity } from "./activity.js";
 
@@ -99,21 +99,13 @@ async function topUp(traffic: Traffic, address: Address) {
   const { connection, signal } = traffic;
   const { limits } = await connection.info();
   if (!limits?.prices) return;
-  const quota = () =>
-    connection.insist<{ units: number; used_bytes: string }>(
-      "smt_getQuota",
-      { address },
-      { signal },
-    );
+  const resources = () => connection.insist<Resources>("smt_getResources", { address }, { signal });
+  const quota = async () => (await resources()).storage;
   const units = Math.ceil(
     (Number((await quota()).used_bytes) + STORAGE_BYTES) / limits.prices.unit_bytes,
   );
   const hasGas = async () => {
-    const { balance, kept } = await connection.insist<GasInfo>(
-      "smt_getGas",
-      { address },
-      { signal },
-    );
+    const { balance, kept } = (await resources()).gas;
     // `kept` is the gas that guests, such as the sample users, cannot spend.
     return BigInt(balance) - BigInt(kept) >= GAS;
   };

@@ -68,7 +68,7 @@ function byPlace(text: string, { level, committee_size }: NodeInfo): Match[] {
  * may match. The node returns the operation from the first shard that has the ordinal.
  */
 async function byOrdinal(ordinal: bigint): Promise<Match[]> {
-  const operation = await lookUp<{ id: string; object: string }>("smt_getOperationAt", {
+  const operation = await lookUp<{ id: string; object: string }>("smt_getOperation", {
     ordinal: String(ordinal),
   });
   return operation

@@ -100,7 +100,10 @@ async function callIn(network: Network, request: WalletRequest): Promise<Plan["c
 export async function gasToBuy(network: Network, { request, call }: Plan, payer: string) {
   if (!call?.usesOwnGas) return 0n;
   const shard = shardWord(shardOf(addressBytes(request.payee!), network.level), network.level);
-  const reply = await signingConnection(network).insist("smt_getGas", { address: payer, shard });
+  const reply = await signingConnection(network).insist("smt_getResources", {
+    address: payer,
+    shard,
+  });
   return readGas(reply).balance < CALL_GAS ? priceOf(LEAST_GAS, network.fee) : 0n;
 }
 

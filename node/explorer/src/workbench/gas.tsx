@@ -17,7 +17,7 @@ import {
 import {
   CALL_GAS,
   callsFor,
-  type GasInfo,
+  type Resources,
   LEAST_GAS,
   methodCosts,
   priceOf,
@@ -85,7 +85,9 @@ function mutatorsByPayer({ description }: Bench) {
 async function fetchFunds(bench: Bench) {
   // A key has separate gas in each shard, and a node reports only the gas in the node's own shard.
   if (!bench.network.prices || (isRegistry(bench) && !bench.isInNodesShard)) return undefined;
-  const info = await bench.connection.call<GasInfo>("smt_getGas", { address: gasHolder(bench) });
+  const { gas: info } = await bench.connection.call<Resources>("smt_getResources", {
+    address: gasHolder(bench),
+  });
   const [balance, member, guests] = [
     BigInt(info.balance),
     BigInt(info.member_rate),

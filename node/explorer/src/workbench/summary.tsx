@@ -1,6 +1,7 @@
 // The top of the explorer's page for a shared object. It shows notices about upgrades and failures,
 // and tiles with the object's balance, gas, storage, scheduled calls, owner and program.
 import { SmtError } from "../../../../sdk/typescript/src/index.js";
+import { type Resources } from "../gas.js";
 import { type Reply } from "../net.js";
 import {
   Address,
@@ -55,18 +56,10 @@ export interface ObjectInfo {
   };
 }
 
-/** Reply of `smt_getQuota`. */
-interface Quota {
-  units: number;
-  deposit: string;
-  used_bytes: string;
-  capacity_bytes: string;
-}
-
 /** Renders a live tile with the object's storage use, its quota, and the deposit paid for that. */
 function Storage() {
   const { reply } = useLive(({ connection, address }) =>
-    connection.call<Quota>("smt_getQuota", { address }),
+    connection.call<Resources>("smt_getResources", { address }).then(({ storage }) => storage),
   );
   const note = reply && (
     <>

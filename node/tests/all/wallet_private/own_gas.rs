@@ -48,8 +48,9 @@ fn a_funded_key_pays_for_an_exit_after_a_replica_has_burnt_the_gas_of_the_pool()
     transfer.spend.nullifiers.reverse();
     let call = Operation { arguments: Bounded::truncated(transfer.to_arguments()), ..call };
     let gas = || {
-        let reply = honest.client.call_value("smt_getGas", json!({ "address": pool })).unwrap();
-        ["balance", "kept"].map(|name| reply[name].as_str().unwrap().parse::<u64>().unwrap())
+        let reply =
+            honest.client.call_value("smt_getResources", json!({ "address": pool })).unwrap();
+        ["balance", "kept"].map(|name| reply["gas"][name].as_str().unwrap().parse::<u64>().unwrap())
     };
     eventually("the pool's gas is burnt", LONG, || {
         let calls = (0..16).map(|_| rng.key()).map(|key| {
@@ -82,8 +83,9 @@ fn a_funded_key_pays_for_an_exit_after_a_replica_has_burnt_the_gas_of_the_pool()
     let too_much = with_key.replace("all", "900000000");
     alice.fails(&format!("{too_much} --yes"), 1, "insufficient_funds");
     let address = key.public().address().to_bech32(Hrp::Dev);
-    let bought = honest.client.call_value("smt_getGas", json!({ "address": address })).unwrap();
-    assert_eq!(bought["balance"], "0");
+    let bought =
+        honest.client.call_value("smt_getResources", json!({ "address": address })).unwrap();
+    assert_eq!(bought["gas"]["balance"], "0");
 
     let balance = alice.balance();
     alice.sees(&format!("{with_key} --yes"), "everybody will see that the key of --gas-from");

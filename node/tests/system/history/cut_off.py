@@ -52,7 +52,7 @@ def cut_off(net, check):
     reads = {
         "smt_readObject": {"object": table, **read},
         "smt_getObject": {"object": table},
-        "smt_getQuota": {"address": table},
+        "smt_getResources": {"address": table},
         "smt_getObjectState": {"object": table},
         "smt_getOperations": {"object": table},
         "smt_getAccount": {"address": account},
