@@ -49,7 +49,7 @@ services:
     <<: *node
     command:
       - |
-        test -e /state/faucet.key || smt-node faucet new --out /state/faucet.key
+        test -e /state/faucet.key || smt-node faucet --new /state/faucet.key
         if ! test -e /net/current; then
           cd /net
           for name in ada bob eve; do until test -e $$name.operator; do sleep 1; done; done
@@ -59,7 +59,7 @@ services:
         shards = 3
         replicas = 3
         operators = ["ada.operator", "bob.operator", "eve.operator"]
-        faucet = { account = "$$(smt-node faucet address /state/faucet.key | grep -o 'smttest1[a-z0-9]*')", balance = 1_000_000_000_000 }
+        faucet = { account = "$$(smt-node faucet /state/faucet.key | grep -o 'smttest1[a-z0-9]*')", balance = 1_000_000_000_000 }
         END
           smt-node genesis build description.toml --out 1
           ln -s 1 current

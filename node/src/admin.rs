@@ -8,13 +8,12 @@ mod db;
 pub mod log_level;
 mod prune;
 pub mod seat;
-pub mod snapshot;
+mod snapshot;
 pub mod status;
 pub(crate) mod table;
 
 pub use config::ConfigCommand;
 pub use db::DbCommand;
 pub use log_level::LogLevelCommand;
-pub use seat::{BudgetsCommand, RulesCommand, SeatCommand};
-pub use snapshot::SnapshotCommand;
-pub use status::{PeersCommand, StatusCommand};
+pub use seat::SeatCommand;
+pub use status::StatusCommand;

@@ -9,6 +9,7 @@ mod prune;
 mod restart;
 mod verify;
 
+pub(crate) use audit::VerifyStatement;
 pub(crate) use restart::{add_lost_payments, is_archive};
 
 use clap::{Args, Subcommand};
@@ -31,7 +32,6 @@ enum Action {
     Export(export::Export),
     Receipt(audit::MakeReceipt),
     Statement(audit::MakeStatement),
-    VerifyStatement(audit::VerifyStatement),
 }
 
 impl ArchiveCommand {
@@ -47,7 +47,6 @@ impl ArchiveCommand {
             Action::Export(export) => export.run(),
             Action::Receipt(receipt) => receipt.run(),
             Action::Statement(statement) => statement.run(),
-            Action::VerifyStatement(verify) => verify.run(),
         }
     }
 }

@@ -2,7 +2,7 @@
 //! test money.
 
 use anyhow::{Context as _, ensure};
-use clap::{Args, Subcommand};
+use clap::Args;
 use smt_base::durable;
 use smt_base::output;
 use smt_types::address::Hrp;
@@ -11,29 +11,18 @@ use smt_wallet::secret::{Seed, read_seed};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
-/// Make the key of a test network's faucet.
+/// Make the key of a test network's faucet, or show its address.
+///
+/// The network's description names the address, and payments to it refill the faucet. Serve the
+/// faucet with `smt-node run --faucet-key FILE` or `smt-node join --faucet-key FILE`.
 #[derive(Debug, Args)]
 pub struct FaucetCommand {
-    #[command(subcommand)]
-    action: Action,
-}
-
-#[derive(Debug, Subcommand)]
-enum Action {
-    /// Write a new key, and print its address for the network's description.
-    ///
-    /// The file is not encrypted, because a node starts unattended. Only its owner can read it.
-    /// Serve the faucet with `smt-node run --faucet-key FILE` or `smt-node join --faucet-key FILE`.
-    New {
-        /// The key file to create
-        #[arg(long, value_name = "FILE")]
-        out: PathBuf,
-    },
-    /// Print the address of a faucet's key. Payments to it refill the faucet.
-    Address {
-        /// The key file
-        file: PathBuf,
-    },
+    /// The key file
+    file: PathBuf,
+    /// Create the file with a new key. It is not encrypted, because a node starts unattended. Only
+    /// its owner can read it
+    #[arg(long)]
+    new: bool,
 }
 
 impl FaucetCommand {
@@ -43,10 +32,7 @@ impl FaucetCommand {
     /// # Errors
     /// The key file cannot be written or read.
     pub fn run(&self) -> anyhow::Result<()> {
-        let key = match &self.action {
-            Action::New { out } => create_key(out)?,
-            Action::Address { file } => read_key(file)?,
-        };
+        let key = if self.new { create_key(&self.file)? } else { read_key(&self.file)? };
         let address = key.public().address().to_bech32(Hrp::Test);
         output::print(&format!("address {address}")).context("writing to standard output")
     }

@@ -6,7 +6,7 @@ use clap::Command;
 /// their declaration, so a new one cannot be left out.
 const GROUPS: [(&str, &str); 5] = [
     ("dev", "Start here"),
-    ("receipt", "Verify and audit"),
+    ("verify", "Verify and audit"),
     ("genesis", "Found a network"),
     ("init", "Operate a node"),
     ("explorer", "Other commands"),

@@ -6,8 +6,9 @@
 //! | [`genesis`], [`init`] | create or restart a network, and prepare a node's state directory |
 //! | [`run`], [`dev`] | run one replica; run a whole network in one process |
 //! | [`join`], [`faucet`] | join a network through any endpoint; make the key of a test network's faucet |
-//! | [`admin`] | what a node operator does beside a node: `status`, `peers`, `seat`, `rules`, `snapshot`, `db`, `config`, `log-level` |
+//! | [`admin`] | what a node operator does beside a node: `status`, `seat`, `db`, `config`, `log-level` |
 //! | [`archive`] | verify, copy, prune and export a shard's history; statements for auditors |
+//! | [`verify`] | verify a receipt or a statement |
 //! | [`wallet`], [`object`] | payments; programs and shared objects |
 //! | [`network`], [`completions`] | names for networks; completions for shells |
 //! | [`explorer`] | writes the explorer as static files |
@@ -34,5 +35,6 @@ pub mod object;
 pub mod prove;
 pub mod reference;
 pub mod run;
+pub mod verify;
 pub mod wallet;
 pub mod zk;

@@ -5,10 +5,7 @@ use smt_base::config::{self, ConfigError, Layered, Settings};
 use smt_base::logging;
 use smt_base::output::say;
 use smt_base::text::without_passwords;
-use smt_node::admin::{
-    BudgetsCommand, ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand,
-    SeatCommand, SnapshotCommand, StatusCommand,
-};
+use smt_node::admin::{ConfigCommand, DbCommand, LogLevelCommand, SeatCommand, StatusCommand};
 use smt_node::archive::ArchiveCommand;
 use smt_node::completions::CompletionsCommand;
 use smt_node::dev::{DevCommand, DevSettings};
@@ -23,7 +20,8 @@ use smt_node::object::{OBJECT_STEPS, ObjectCommand};
 use smt_node::prove::ProveCommand;
 use smt_node::reference::ReferenceCommand;
 use smt_node::run::{RunCommand, RunSettings};
-use smt_node::wallet::{ReceiptCommand, WalletCommand};
+use smt_node::verify::VerifyCommand;
+use smt_node::wallet::WalletCommand;
 use smt_node::zk::ZkCommand;
 use std::process::ExitCode;
 
@@ -83,7 +81,7 @@ enum Command {
     Object(ObjectCommand),
     Network(NetworkCommand),
 
-    Receipt(ReceiptCommand),
+    Verify(VerifyCommand),
     Light(LightCommand),
     Archive(ArchiveCommand),
 
@@ -95,12 +93,8 @@ enum Command {
     Init(InitCommand),
     Run(RunCommand),
     Status(StatusCommand),
-    Peers(PeersCommand),
     Prove(ProveCommand),
     Seat(SeatCommand),
-    Rules(RulesCommand),
-    Budgets(BudgetsCommand),
-    Snapshot(SnapshotCommand),
     Config(ConfigCommand),
     Db(DbCommand),
     LogLevel(LogLevelCommand),
@@ -143,22 +137,12 @@ fn main() -> ExitCode {
         Command::Faucet(faucet) => {
             with_logging(log, || exit_code(faucet.run().map(|()| ExitCode::SUCCESS)))
         }
-        Command::Snapshot(snapshot) => {
-            with_logging(log, || exit_code(snapshot.run().map(|()| ExitCode::SUCCESS)))
-        }
         Command::Archive(archive) => {
             with_logging(log, || exit_code(archive.run().map(|()| ExitCode::SUCCESS)))
         }
         Command::Status(status) => with_logging(log, || exit_code(status.run())),
-        Command::Peers(peers) => with_logging(log, || exit_code(peers.run())),
         Command::Seat(seat) => {
             with_logging(log, || exit_code(seat.run().map(|()| ExitCode::SUCCESS)))
-        }
-        Command::Rules(rules) => {
-            with_logging(log, || exit_code(rules.run().map(|()| ExitCode::SUCCESS)))
-        }
-        Command::Budgets(budgets) => {
-            with_logging(log, || exit_code(budgets.run().map(|()| ExitCode::SUCCESS)))
         }
         // `config` only inspects the settings, of which `--log` is one, so it sets up no logging.
         Command::Config(config) => {
@@ -173,7 +157,7 @@ fn main() -> ExitCode {
         // Some steps need the `object` commands, which import the wallet's module. Passing them in
         // avoids an import cycle.
         Command::Wallet(wallet) => with_logging(log, || wallet.run(OBJECT_STEPS)),
-        Command::Receipt(receipt) => with_logging(log, || receipt.run()),
+        Command::Verify(verify) => with_logging(log, || exit_code(verify.run())),
         Command::Network(network) => with_logging(log, || network.run()),
         Command::Explorer(explorer) => exit_code(explorer.run().map(|()| ExitCode::SUCCESS)),
         Command::Completions(completions) => {

@@ -11,14 +11,16 @@ use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, finish, say};
 use smt_client::EndpointUrl;
 use smt_types::genesis::MAX_GENESIS_BYTES;
-use smt_types::{Canonical as _, Digest};
+use smt_types::{Canonical as _, Digest, NetworkId};
 use smt_wallet::names::{self, Named, Names, NetworkName};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// Name the networks that `wallet`, `object` and `light` use, and choose the default.
+/// List and name the networks that `wallet`, `object` and `light` use, and choose the default.
+///
+/// Without a command, this lists the networks. `*` marks the default.
 ///
 /// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 no endpoint has answered.
 #[derive(Debug, Args)]
@@ -31,15 +33,13 @@ pub struct NetworkCommand {
     json: bool,
     /// What to do.
     #[command(subcommand)]
-    action: Action,
+    action: Option<Action>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Name a network, or add endpoints to it. The first network becomes the default
     Add(Add),
-    /// List the networks. `*` marks the default
-    List,
     /// Make a network the default
     Use {
         /// The network's name, or `local` for the development network on this machine
@@ -49,6 +49,13 @@ enum Action {
     Remove {
         /// The network's name
         name: NetworkName,
+    },
+    /// Set aside all data about a network. Use it after the network was restarted from scratch with
+    /// the same number
+    Forget {
+        /// Number of the network
+        #[arg(value_name = "N")]
+        number: u32,
     },
 }
 
@@ -78,17 +85,18 @@ impl NetworkCommand {
         finish(self.outcome(), self.json).into()
     }
 
-    /// Runs the command, and returns the list of networks as it is afterwards.
+    /// Runs the command. All but `forget` return the list of networks as it is afterwards.
     ///
     /// # Errors
     /// [`Failure`], with the exit code.
     pub fn outcome(&self) -> Result<Report, Failure> {
         let dir = wallet_dir(self.wallet_dir.clone())?;
         match &self.action {
-            Action::Add(flags) => add(&dir, flags)?,
-            Action::List => {}
-            Action::Use { name } => names::make_default(&dir, name)?,
-            Action::Remove { name } => names::remove(&dir, name)?,
+            Some(Action::Add(flags)) => add(&dir, flags)?,
+            None => {}
+            Some(Action::Use { name }) => names::make_default(&dir, name)?,
+            Some(Action::Remove { name }) => names::remove(&dir, name)?,
+            Some(Action::Forget { number }) => return forget(&dir, *number),
         }
         list(&dir)
     }
@@ -131,13 +139,23 @@ fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
     Ok(remote.genesis(flags.genesis_hash)?.to_bytes())
 }
 
+/// Moves the wallet's genesis and receipts for a network to another directory, so that the wallet
+/// accepts a new network with the same number.
+fn forget(dir: &Path, number: u32) -> Result<Report, Failure> {
+    let away = Network::forget(dir, NetworkId(number))?.display().to_string();
+    Ok(Report::new(
+        format!("the wallet has forgotten network {number}; its data was moved to {away}"),
+        json!({ "network": number, "moved_to": away }),
+    ))
+}
+
 fn list(dir: &Path) -> Result<Report, Failure> {
     let names = Names::read(dir)?;
     let (default, local) = (names.default_name(), NetworkName::local());
     let title = |name: &NetworkName| format!("{} {name}", if *name == default { '*' } else { ' ' });
     let (mut lines, mut networks) = (Vec::new(), Vec::new());
     for (name, Named { genesis_hash, endpoints }) in names.iter() {
-        // The genesis may be missing, because `wallet forget` sets it aside.
+        // The genesis may be missing, because `network forget` sets it aside.
         let network = Network::by_hash(dir, *genesis_hash).ok();
         let (kind, number) =
             network.map(|network| (network.genesis().kind().as_str(), network.id().0)).unzip();

@@ -134,14 +134,14 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Retry(flags) => {
             signed(&flags.signer, &|session, key| replies::retry(session, key, flags))
         }
+        Action::Call(flags) if flags.watch => session()?
+            .read_with_login(&flags.signer, |session| inspect::watch(session, flags, json)),
         Action::Call(flags) => {
             let run = |session| call::run(&session, flags, || key(&session, &flags.signer));
             let (dir, start) = (choice.dir().unwrap_or_default(), call::terms_start(flags));
             // An early failure must not look final if an earlier command may have signed the call.
             session().and_then(run).map_err(|failure| flags.once.guard(&dir, &start, failure))
         }
-        Action::Watch(flags) => session()?
-            .read_with_login(&flags.signer, |session| inspect::watch(session, flags, json)),
         Action::Logs(flags) => {
             session()?.read_with_login(&flags.signer, |session| inspect::logs(session, flags, json))
         }

@@ -1,9 +1,9 @@
-//! The commands `smt-node wallet`, with which users manage keys and pay, and `smt-node receipt`,
-//! which verifies receipts offline. Both are built on the library [`smt_wallet`].
+//! `smt-node wallet`, with which users manage keys and pay. It is built on the library
+//! [`smt_wallet`].
 
 pub mod choice;
 pub mod cli;
 pub mod commands;
 mod input;
 
-pub use cli::{ReceiptCommand, WalletCommand};
+pub use cli::WalletCommand;

@@ -19,7 +19,7 @@ use super::target::Target;
 #[derive(Clone, Debug, Args, Serialize)]
 #[command(group = ArgGroup::new("running").args(["network", "endpoints"]).multiple(true))]
 pub struct Access {
-    /// Use the running network that the wallet knows by this name (see `smt-node network list`).
+    /// Use the running network that the wallet knows by this name (see `smt-node network`).
     #[arg(long, value_name = "NAME")]
     pub network: Option<NetworkName>,
     /// Use the running network with these endpoints: at least two replicas of each shard, and best

@@ -161,10 +161,7 @@ pub(super) fn replace(network: &mut Network<'_>) -> Result<()> {
     )?;
     all_final(&outcome)?;
     for receipt in ["before.receipt", "after.receipt"] {
-        eprint!(
-            "{}",
-            smt(network, &format!("receipt verify {receipt} --genesis net/genesis.bin"))?
-        );
+        eprint!("{}", smt(network, &format!("verify {receipt} --genesis net/genesis.bin"))?);
     }
     verify_proof(network, &mut prover, &format!("--payment {payment}"))
 }
@@ -189,7 +186,7 @@ fn replace_seat(network: &mut Network<'_>, end: Instant) -> Result<()> {
     }
     eventually("the seat is replaced", end.saturating_duration_since(Instant::now()), || {
         sleep(SECOND / 5);
-        let status = smt(network, "seat status --state state/0-1b")?;
+        let status = smt(network, "status --seats --state state/0-1b")?;
         ensure!(status.lines().any(|line| line.starts_with("done")), "{status}");
         Ok(())
     })?;

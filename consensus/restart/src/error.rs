@@ -24,13 +24,13 @@ pub enum RestartError {
     /// A shard has no export.
     #[error(
         "there is no export of shard {0}. The store of any replica or follower will do, and so \
-         will one that `smt-node snapshot import` has made from a backup"
+         will one that `smt-node db import` has made from a backup"
     )]
     NoExport(ShardAddress),
     /// None of a shard's exported states has enough signatures.
     #[error(
         "too few seats have signed the exported states of shard {0} to rule out a lie. Add the \
-         export of another store, such as a follower's or one that `smt-node snapshot import` has \
+         export of another store, such as a follower's or one that `smt-node db import` has \
          made from a backup"
     )]
     Unproven(ShardAddress),

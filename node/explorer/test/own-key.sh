@@ -8,7 +8,7 @@ node=$1 url=http://127.0.0.1:9461 folder=$(mktemp -d)
 trap 'jobs -p | xargs -r kill; wait; rm -rf "$folder"' EXIT
 cd "$folder"
 ln -s "$2"/step-3-3-2.{r1cs,wasm} .
-account=$("$node" faucet new --out faucet.key | grep -om1 'smttest1[a-z0-9]*')
+account=$("$node" faucet --new faucet.key | grep -om1 'smttest1[a-z0-9]*')
 cat >net.toml <<END
 name = "net"
 kind = "test"

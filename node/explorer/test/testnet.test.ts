@@ -52,7 +52,7 @@ async function found(port: number, seller: string) {
     "--out",
     folder,
   );
-  const faucet = /smttest1\w+/.exec(await command("faucet", "new", "--out", at("faucet.key")))![0];
+  const faucet = /smttest1\w+/.exec(await command("faucet", "--new", at("faucet.key")))![0];
   writeFileSync(
     at("net.toml"),
     `name = "net"\nkind = "test"\nshards = 1\nreplicas = 4\noperators = ["ada.operator"]\ncurrency = "GOLD:3"

@@ -1,11 +1,12 @@
-//! `smt-node db`: maintenance of a stopped node's store.
+//! `smt-node db`: maintenance of a node's store.
 
 use super::check::Check;
 use super::prune::Prune;
+use super::snapshot::{ExportCommand, ImportCommand};
 use clap::{Args, Subcommand};
 use std::process::ExitCode;
 
-/// Check or prune the store of a stopped node.
+/// Check or prune a store, export a shard's state, or create a store from it.
 #[derive(Debug, Args)]
 pub struct DbCommand {
     #[command(subcommand)]
@@ -22,17 +23,32 @@ enum Action {
     Check(Check),
     /// Delete old epochs now and free their disk space.
     Prune(Prune),
+    /// Write a snapshot to a file: from running replicas (--from) or from the store of a stopped
+    /// node (--state).
+    ///
+    /// A snapshot holds the state at one cut: accounts, objects, credits on their way to other
+    /// shards, history, and the changes of the shard's committee since genesis. Export and import
+    /// verify all of it against a snapshot header that a quorum of the shard's committee has signed.
+    Export(ExportCommand),
+    /// Create a store from a snapshot, for `smt-node run`.
+    ///
+    /// A snapshot holds no keys, votes or locks. A replica therefore votes from an imported store
+    /// only if its keys get their seat after the import, or if you ran `smt-node init --first-start`
+    /// before the import.
+    Import(ImportCommand),
 }
 
 impl DbCommand {
-    /// Checks or prunes, and prints the result.
+    /// Runs the subcommand, and prints the result.
     ///
     /// # Errors
-    /// The genesis file cannot be read, or a node is using the store.
+    /// A file cannot be used, data fails a check, or a node is using the store.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         match &self.action {
             Action::Check(check) => check.run(),
             Action::Prune(prune) => prune.run(),
+            Action::Export(export) => export.run().map(|()| ExitCode::SUCCESS),
+            Action::Import(import) => import.run().map(|()| ExitCode::SUCCESS),
         }
     }
 }

@@ -1,5 +1,4 @@
-//! `smt-node seat`, `smt-node rules` and `smt-node budgets`: how operators change their shard's
-//! keys, rules and budgets.
+//! `smt-node seat`: how operators change their shard's keys, rules and budgets.
 //!
 //! A change takes effect once the operators of a quorum have approved it. An approval is a file in
 //! that node's state directory ([`smt_replica::seat::approvals`]), and the node passes it on to the
@@ -11,12 +10,10 @@
 pub(crate) mod node;
 pub(super) mod shard;
 
-use super::status::Asked;
 use crate::run::replica_files::read_genesis;
 use anyhow::{Context as _, anyhow, ensure};
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use node::OwnNode;
-use shard::Shard;
 use smt_base::output;
 use smt_genesis::keys::ReplicaSeeds;
 use smt_genesis::{KeyFile, network_of};
@@ -30,11 +27,14 @@ use std::path::{Path, PathBuf};
 /// `--although-it-votes`. Development networks are exempt.
 const RECENT_EPOCHS: u64 = 60;
 
-/// Give a seat of a committee new keys, after a lost disk or as a planned change.
+/// Change a shard's keys, rules or budgets, as the operator of one of its seats.
 ///
-/// The seat's new holder creates a request and runs a node with the new keys. The operators of a
-/// quorum of the shard then approve it; in a shard of three replicas, both other operators must.
-/// Payments pause for a moment, and the old key never votes again.
+/// The operators of a quorum of the shard must approve a change; in a shard of three replicas,
+/// both other operators must approve new keys. `smt-node status --seats` shows who has approved.
+///
+/// A seat needs new keys after a lost disk, or as a planned change. Its new holder creates a
+/// request and runs a node with the new keys. Payments pause for a moment, and the old key never
+/// votes again.
 #[derive(Debug, Args)]
 pub struct SeatCommand {
     #[command(subcommand)]
@@ -55,17 +55,10 @@ enum SeatAction {
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Show what a request would change. With --confirm, approve it for a day.
+    /// Show what new keys, rules or budgets would change. With --confirm, approve them for a day.
     Approve(Approve),
-    /// Show the shard's seats, rules and budgets, and who has approved which change.
-    Status(Asked),
     /// Withdraw an approval. This is no longer possible once a cut has announced the change.
-    Withdraw {
-        /// The fingerprint of the new key
-        fingerprint: Fingerprint,
-        #[command(flatten)]
-        own: Own,
-    },
+    Withdraw(Withdraw),
 }
 
 #[derive(Debug, Args)]
@@ -75,92 +68,61 @@ struct Own {
     state: PathBuf,
 }
 
+/// The flags of `seat approve` that name new budgets.
+const BUDGETS: [&str; 2] = ["fuel_per_second", "bytes_per_second"];
+
 #[derive(Debug, Args)]
+#[command(group(
+    ArgGroup::new("change").args(["request", "rules"]).args(BUDGETS).required(true).multiple(true)
+))]
 struct Approve {
-    /// The request file from the seat's new holder
-    request: PathBuf,
+    /// The request file from a seat's new holder
+    #[arg(conflicts_with = "rules", conflicts_with_all = BUDGETS)]
+    request: Option<PathBuf>,
+    /// Change the ledger's rules to those with this number, which cannot be undone. Upgrade all
+    /// replicas and followers first, because a node that does not know the new rules stops. Rules
+    /// 2 are identical to rules 1, so that you can practise a change
+    #[arg(long, value_name = "N", conflicts_with_all = BUDGETS)]
+    rules: Option<u16>,
+    /// Change the fuel that all objects may use in a second. Budgets may rise or fall, but every
+    /// replica and follower must be able to keep up. Only approvals of the same budgets add up
+    #[arg(long, value_name = "FUEL")]
+    fuel_per_second: Option<u64>,
+    /// Change the data that calls to all objects may store in a second, such as 8MiB
+    #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
+    bytes_per_second: Option<u64>,
     #[command(flatten)]
     own: Own,
-    /// Approve the request. Give the fingerprint that the new holder told you separately from the
-    /// file, for example by telephone
+    /// Approve the change instead of only showing it. For a request, give the fingerprint that the
+    /// new holder told you separately from the file, for example by telephone
     #[arg(long, value_name = "FINGERPRINT")]
-    confirm: Option<Fingerprint>,
-    /// Approve without a fingerprint. For development networks only
-    #[arg(long, conflicts_with = "confirm")]
+    confirm: Option<Option<Fingerprint>>,
+    /// Approve a request without a fingerprint. For development networks only
+    #[arg(long, conflicts_with_all = ["confirm", "rules"], conflicts_with_all = BUDGETS)]
     yes: bool,
     /// Replace a seat that has signed in the last 60 epochs. A planned change of keys needs this,
     /// except on development networks
-    #[arg(long)]
+    #[arg(long, conflicts_with = "rules", conflicts_with_all = BUDGETS)]
     although_it_votes: bool,
 }
 
-/// Change the rules of a shard's ledger.
-///
-/// Upgrade all replicas and followers first, because a node that does not know the new rules stops.
-/// Then the operators of a quorum approve the change. Each shard changes separately, and the change
-/// cannot be undone. `smt-node seat status` shows who has approved.
 #[derive(Debug, Args)]
-pub struct RulesCommand {
-    #[command(subcommand)]
-    action: RulesAction,
-}
-
-#[derive(Debug, Subcommand)]
-enum RulesAction {
-    /// Show what new rules would change. With --confirm, approve them for a day.
-    Approve {
-        /// The number of the new rules. Rules 2 are identical to rules 1, so that you can practise
-        /// a change
-        rules: u16,
-        #[command(flatten)]
-        own: Own,
-        /// Approve the change instead of only showing it
-        #[arg(long)]
-        confirm: bool,
-    },
-    /// Withdraw an approval. This is no longer possible once a cut has announced the change.
-    Withdraw {
-        /// The number of the rules
-        rules: u16,
-        #[command(flatten)]
-        own: Own,
-    },
-}
-
-/// Change how much work the objects of a shard may do.
-///
-/// The operators of a quorum must approve the same numbers. Budgets may rise or fall, but every
-/// replica and follower must be able to keep up with them. `smt-node seat status` shows the current
-/// budgets, and who has approved.
-#[derive(Debug, Args)]
-pub struct BudgetsCommand {
-    #[command(subcommand)]
-    action: BudgetsAction,
-}
-
-#[derive(Debug, Subcommand)]
-enum BudgetsAction {
-    /// Show what new budgets would change. With --confirm, approve them for a day.
-    Approve {
-        /// The fuel that all objects may use in a second [default: as it is]
-        #[arg(long, value_name = "FUEL")]
-        fuel_per_second: Option<u64>,
-        /// The data that calls to all objects may store in a second, such as 8MiB [default: as it
-        /// is]
-        #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
-        bytes_per_second: Option<u64>,
-        #[command(flatten)]
-        own: Own,
-        /// Approve the change instead of only showing it
-        #[arg(long)]
-        confirm: bool,
-    },
-    /// Withdraw your approval. This is no longer possible once a cut has announced the change.
-    Withdraw(Own),
+#[command(group(ArgGroup::new("change").args(["fingerprint", "rules", "budgets"]).required(true)))]
+struct Withdraw {
+    /// The fingerprint of a seat's new key
+    fingerprint: Option<Fingerprint>,
+    /// Withdraw your approval of the rules with this number
+    #[arg(long, value_name = "N")]
+    rules: Option<u16>,
+    /// Withdraw your approval of budgets
+    #[arg(long)]
+    budgets: bool,
+    #[command(flatten)]
+    own: Own,
 }
 
 impl SeatCommand {
-    /// Requests new keys for a seat, adds or withdraws an approval of them, or prints the seats.
+    /// Requests new keys for a seat, or adds or withdraws an approval.
     ///
     /// # Errors
     /// A file cannot be used, the node does not answer, or the change is refused.
@@ -168,82 +130,22 @@ impl SeatCommand {
         match &self.action {
             SeatAction::Request { genesis, seat, out } => request(genesis, *seat, out),
             SeatAction::Approve(approve) => approve.run(),
-            SeatAction::Status(asked) => {
-                let shard = Shard::ask(&asked.client()?)?;
-                print(&if asked.json {
-                    serde_json::to_string(&shard.seats)?
-                } else {
-                    shard.status()
-                })
-            }
-            SeatAction::Withdraw { fingerprint, own } => {
-                print(&OwnNode::find(&own.state)?.withdraw(Name::Seat(*fingerprint))?)
-            }
+            SeatAction::Withdraw(withdraw) => withdraw.run(),
         }
     }
 }
 
-impl RulesCommand {
-    /// Previews new rules and approves them if confirmed, or withdraws an approval.
-    ///
-    /// # Errors
-    /// The node does not answer, or the change is refused.
-    pub fn run(&self) -> anyhow::Result<()> {
-        match &self.action {
-            RulesAction::Approve { rules, own, confirm } => {
-                let (node, rules) = (OwnNode::find(&own.state)?, Rules(*rules));
-                node.shard.check_rules(rules)?;
-                let change = Reconfiguration::Rules(rules);
-                print(&node.shard.preview(&change))?;
-                print(&if *confirm {
-                    node.approve(change)?
-                } else {
-                    format!("{UNCHANGED} add --confirm.")
-                })
+impl Withdraw {
+    fn run(&self) -> anyhow::Result<()> {
+        let node = OwnNode::find(&self.own.state)?;
+        let name = match (self.fingerprint, self.rules) {
+            (Some(fingerprint), _) => Name::Seat(fingerprint),
+            (None, Some(rules)) => Name::Rules(Rules(rules)),
+            (None, None) => {
+                node.approved_budgets().context("you have no open approval of budgets")?
             }
-            RulesAction::Withdraw { rules, own } => {
-                print(&OwnNode::find(&own.state)?.withdraw(Name::Rules(Rules(*rules)))?)
-            }
-        }
-    }
-}
-
-impl BudgetsCommand {
-    /// Previews new budgets and approves them if confirmed, or withdraws an approval.
-    ///
-    /// # Errors
-    /// The node does not answer, or the change is refused.
-    pub fn run(&self) -> anyhow::Result<()> {
-        match &self.action {
-            BudgetsAction::Approve { fuel_per_second, bytes_per_second, own, confirm } => {
-                let node = OwnNode::find(&own.state)?;
-                let Some(budgets) = node.shard.next_budgets(*fuel_per_second, *bytes_per_second)?
-                else {
-                    let status = node.shard.status();
-                    return print(&format!(
-                        "{status}The shard already has these budgets, so nothing is left to \
-                         approve."
-                    ));
-                };
-                let change = Reconfiguration::Budgets(budgets);
-                print(&format!(
-                    "{}\n{}",
-                    node.shard.preview(&change),
-                    node.describe_resource_needs(budgets)
-                ))?;
-                print(&if *confirm {
-                    node.approve(change)?
-                } else {
-                    format!("{UNCHANGED} add --confirm.")
-                })
-            }
-            BudgetsAction::Withdraw(own) => {
-                let node = OwnNode::find(&own.state)?;
-                print(&node.withdraw(
-                    node.approved_budgets().context("you have no open approval of budgets")?,
-                )?)
-            }
-        }
+        };
+        print(&node.withdraw(name)?)
     }
 }
 
@@ -251,11 +153,58 @@ impl BudgetsCommand {
 const UNCHANGED: &str = "Nothing was changed. To approve,";
 
 impl Approve {
+    fn run(&self) -> anyhow::Result<()> {
+        if let Some(file) = &self.request {
+            return self.new_keys(file);
+        }
+        ensure!(
+            self.confirm.flatten().is_none(),
+            "rules and budgets have no fingerprint: give --confirm alone"
+        );
+        let node = OwnNode::find(&self.own.state)?;
+        match self.rules {
+            Some(rules) => self.new_rules(&node, Rules(rules)),
+            None => self.new_budgets(&node),
+        }
+    }
+
+    fn new_rules(&self, node: &OwnNode, rules: Rules) -> anyhow::Result<()> {
+        node.shard.check_rules(rules)?;
+        let change = Reconfiguration::Rules(rules);
+        print(&node.shard.preview(&change))?;
+        self.approve_if_confirmed(node, change)
+    }
+
+    fn new_budgets(&self, node: &OwnNode) -> anyhow::Result<()> {
+        let Some(budgets) = node.shard.next_budgets(self.fuel_per_second, self.bytes_per_second)?
+        else {
+            let status = node.shard.status();
+            return print(&format!(
+                "{status}The shard already has these budgets, so nothing is left to approve."
+            ));
+        };
+        let change = Reconfiguration::Budgets(budgets);
+        let needs = node.describe_resource_needs(budgets);
+        print(&format!("{}\n{needs}", node.shard.preview(&change)))?;
+        self.approve_if_confirmed(node, change)
+    }
+
+    fn approve_if_confirmed(&self, node: &OwnNode, change: Reconfiguration) -> anyhow::Result<()> {
+        if self.confirm.is_none() {
+            return print(&format!("{UNCHANGED} add --confirm."));
+        }
+        print(&node.approve(change)?)
+    }
+
     /// Approves the request only if the operator has confirmed it, and has explicitly allowed
     /// replacing a seat that still signs.
-    fn run(&self) -> anyhow::Result<()> {
-        let (request, node) = (Request::read(&self.request)?, OwnNode::find(&self.own.state)?);
-        let (shard, file) = (&node.shard, self.request.display());
+    fn new_keys(&self, file: &Path) -> anyhow::Result<()> {
+        ensure!(
+            self.confirm != Some(None),
+            "--confirm needs the fingerprint that the seat's new holder has told you"
+        );
+        let (request, node) = (Request::read(file)?, OwnNode::find(&self.own.state)?);
+        let (shard, file) = (&node.shard, file.display());
         let change = Reconfiguration::Seat(Box::new(shard.check_request(&request)?));
         print(&shard.preview(&change))?;
         let needs_override = !shard.is_development()
@@ -273,7 +222,7 @@ impl Approve {
             "--yes is for development networks: use --confirm FINGERPRINT"
         );
         ensure!(
-            self.confirm.is_none_or(|told| told == request.fingerprint()),
+            self.confirm.is_none_or(|told| told == Some(request.fingerprint())),
             "{file} has another fingerprint than you were told: somebody may have exchanged the \
              file"
         );

@@ -1,5 +1,5 @@
-//! `smt-node snapshot`: exports a shard's state at one cut to a file, and creates a new node's
-//! store from such a file.
+//! `smt-node db export` and `db import`: write a shard's state at one cut to a file, and create a
+//! new node's store from such a file.
 //!
 //! An export reads either from running replicas, by state sync, or from the store of a stopped
 //! node.
@@ -7,7 +7,7 @@
 use crate::run::replica_files::ReplicaFiles;
 use crate::run::settings::bootnode;
 use anyhow::{Context, bail, ensure};
-use clap::{Args, Subcommand};
+use clap::Args;
 use smt_base::clock::Clock;
 use smt_base::output::{self, say};
 use smt_base::process;
@@ -37,32 +37,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The size of a store's block cache and write buffers, in bytes.
 const CACHE_BYTES: usize = 64 << 20;
 
-/// Export a shard's state to a file, or create a store from such a file.
-///
-/// A snapshot holds the state at one cut: accounts, objects, credits on their way to other shards,
-/// history, and the changes of the shard's committee since genesis. Export and import verify all of
-/// it against a snapshot header that a quorum of the shard's committee has signed.
-///
-/// A snapshot holds no keys, votes or locks. A replica therefore votes from an imported store only
-/// if its keys get their seat after the import, or if you ran `smt-node init --first-start` before
-/// the import.
 #[derive(Debug, Args)]
-pub struct SnapshotCommand {
-    #[command(subcommand)]
-    action: Action,
-}
-
-#[derive(Debug, Subcommand)]
-enum Action {
-    /// Write a snapshot to a file: from running replicas (--from) or from the store of a stopped
-    /// node (--state).
-    Export(ExportCommand),
-    /// Create a store from a snapshot, for `smt-node run`.
-    Import(ImportCommand),
-}
-
-#[derive(Debug, Args)]
-struct ExportCommand {
+pub(super) struct ExportCommand {
     /// File to write. An existing file is not overwritten.
     file: PathBuf,
     /// The network's genesis file.
@@ -92,7 +68,7 @@ struct ExportCommand {
 }
 
 #[derive(Debug, Args)]
-struct ImportCommand {
+pub(super) struct ImportCommand {
     /// The snapshot.
     file: PathBuf,
     /// The network's genesis file.
@@ -107,19 +83,6 @@ struct ImportCommand {
     /// Create the store for a follower of this shard.
     #[arg(long, value_name = "SHARD", conflicts_with = "keys")]
     follow: Option<String>,
-}
-
-impl SnapshotCommand {
-    /// Exports or imports a snapshot.
-    ///
-    /// # Errors
-    /// Missing or unwritable files, and data that fails a check.
-    pub fn run(&self) -> anyhow::Result<()> {
-        match &self.action {
-            Action::Export(export) => export.run(),
-            Action::Import(import) => import.run(),
-        }
-    }
 }
 
 /// Reads the files of the replica with the key file `keys`, or of a follower of `shard` if there is
@@ -137,7 +100,7 @@ fn read_node_files(
 }
 
 impl ExportCommand {
-    fn run(&self) -> anyhow::Result<()> {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
         ensure!(
             fs::symlink_metadata(&self.file).is_err(),
             "{} already exists and is not overwritten",
@@ -354,7 +317,7 @@ fn export_from_store(
 }
 
 impl ImportCommand {
-    fn run(&self) -> anyhow::Result<()> {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
         let state = &self.state;
         ensure!(
             !Store::exists(state),

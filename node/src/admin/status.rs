@@ -1,7 +1,6 @@
-//! `smt-node status` and `smt-node peers`: a running node's health, progress and peers, as text or
-//! JSON.
+//! `smt-node status`: a running node's health, progress, peers and seats, as text or JSON.
 
-use super::seat::shard::signing;
+use super::seat::shard::{Shard, signing};
 use super::table::columns;
 use clap::Args;
 use serde_json::json;
@@ -24,21 +23,21 @@ const NOT_READY: u8 = 3;
 
 /// Which node to ask, and the output format.
 #[derive(Debug, Args)]
-pub struct Asked {
+struct Asked {
     /// The node's state directory, which holds its address. Takes precedence over --rpc
     #[arg(long, value_name = "DIR")]
-    pub state: Option<PathBuf>,
+    state: Option<PathBuf>,
     /// URL of the node's endpoint [default: the node last started on this machine at port 9100 or
     /// 9401]
     #[arg(long, value_name = "URL", env = "SMT_RPC")]
-    pub rpc: Option<EndpointUrl>,
+    rpc: Option<EndpointUrl>,
     /// Print one line of JSON instead of text
     #[arg(long)]
-    pub json: bool,
+    json: bool,
 }
 
 impl Asked {
-    pub(super) fn client(&self) -> anyhow::Result<Client> {
+    fn client(&self) -> anyhow::Result<Client> {
         Ok(match (&self.state, &self.rpc) {
             (Some(state), _) => Client::new(Admin::read(state)?.rpc.parse()?),
             (None, Some(url)) => Client::new(url.clone()),
@@ -47,12 +46,19 @@ impl Asked {
     }
 }
 
-/// Show a node's health and progress.
+/// Show a node's health and progress, its peers, or its shard's seats.
 ///
 /// The exit code is 0 if the node is ready, 3 if it answers but is not ready (the reasons are
-/// printed), and 1 if it does not answer.
+/// printed), and 1 if it does not answer. With --peers or --seats, it is 0 whenever the node
+/// answers.
 #[derive(Debug, Args)]
 pub struct StatusCommand {
+    /// List the node's peers instead
+    #[arg(long)]
+    peers: bool,
+    /// Show the shard's seats, rules and budgets instead, and who has approved which change
+    #[arg(long, conflicts_with = "peers")]
+    seats: bool,
     #[command(flatten)]
     asked: Asked,
 }
@@ -64,6 +70,16 @@ impl StatusCommand {
     /// The node does not answer.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         let client = self.asked.client()?;
+        if self.peers {
+            print_peers(&client, self.asked.json)
+        } else if self.seats {
+            print_seats(&client, self.asked.json)
+        } else {
+            self.print_health(&client)
+        }
+    }
+
+    fn print_health(&self, client: &Client) -> anyhow::Result<ExitCode> {
         let info = client.call::<GetNodeInfo>(&Empty {})?;
         let peers = client.call::<GetPeers>(&Empty {})?;
         // These calls need the core thread. If it is stuck, the rest of the status is still worth
@@ -167,32 +183,26 @@ fn describe(
     columns(&rows)
 }
 
-/// List a node's peers.
-#[derive(Debug, Args)]
-pub struct PeersCommand {
-    #[command(flatten)]
-    asked: Asked,
+fn print_seats(client: &Client, as_json: bool) -> anyhow::Result<ExitCode> {
+    let shard = Shard::ask(client)?;
+    let text = if as_json { serde_json::to_string(&shard.seats)? } else { shard.status() };
+    print(text.trim_end())?;
+    Ok(ExitCode::SUCCESS)
 }
 
-impl PeersCommand {
-    /// Asks the node and prints its answer.
-    ///
-    /// # Errors
-    /// The node does not answer.
-    pub fn run(&self) -> anyhow::Result<ExitCode> {
-        let Peers { mut peers, .. } = self.asked.client()?.call::<GetPeers>(&Empty {})?;
-        // List replicas first, in the order of their shards, and then the other peers.
-        peers.sort_by_key(|peer| {
-            (peer.shard.is_none(), peer.shard.clone().map(|shard| shard.0), peer.replica)
-        });
-        let text = if self.asked.json {
-            format!("{}\n", json!({ "peers": peers }))
-        } else {
-            columns(&peer_rows(&peers))
-        };
-        print(&text)?;
-        Ok(ExitCode::SUCCESS)
-    }
+fn print_peers(client: &Client, as_json: bool) -> anyhow::Result<ExitCode> {
+    let Peers { mut peers, .. } = client.call::<GetPeers>(&Empty {})?;
+    // List replicas first, in the order of their shards, and then the other peers.
+    peers.sort_by_key(|peer| {
+        (peer.shard.is_none(), peer.shard.clone().map(|shard| shard.0), peer.replica)
+    });
+    let text = if as_json {
+        format!("{}\n", json!({ "peers": peers }))
+    } else {
+        columns(&peer_rows(&peers))
+    };
+    print(&text)?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn peer_rows(peers: &[Peer]) -> Vec<[String; 6]> {

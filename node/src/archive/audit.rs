@@ -1,5 +1,5 @@
-//! `smt-node archive receipt`, `statement` and `verify-statement`: extracts history receipts and
-//! [statements](Statement) from an archive, which an auditor can then verify without that archive.
+//! `smt-node archive receipt` and `statement`: extracts history receipts and [statements](Statement)
+//! from an archive. An auditor can then check them with `smt-node verify`, without that archive.
 
 use super::common::{
     Dates, Local, Moment, Pinned, Progress, check_new, digest, explain, generations, is_empty,
@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 /// Write the receipt of an archived payment or operation.
 ///
-/// `smt-node receipt verify` and the client libraries verify it with the genesis alone.
+/// `smt-node verify` and the client libraries verify it with the genesis alone.
 #[derive(Debug, Args)]
 pub(super) struct MakeReceipt {
     #[command(flatten)]
@@ -189,48 +189,54 @@ impl MakeStatement {
     }
 }
 
-/// Verify a statement offline, and print it.
-///
-/// The exit code is 1 unless every line is proven and none is left out. Give --account, --from and
-/// --to, because a statement of another account or of a shorter period is valid too.
+/// The flags of `smt-node verify` that apply only to a statement.
 #[derive(Debug, Args)]
-pub(super) struct VerifyStatement {
-    /// The statement
-    file: PathBuf,
-    #[command(flatten)]
-    pinned: Pinned,
+pub(crate) struct VerifyStatement {
     /// Fail unless the statement is of this account
     #[arg(long, value_name = "NAME|ADDRESS")]
     account: Option<String>,
-    #[command(flatten)]
-    wallet: Wallet,
     /// Fail unless it begins exactly with this day in UTC, such as 2026-03-01, or at this time
     #[arg(long, value_name = "DATE", value_parser = moment)]
     from: Option<Moment>,
     /// Fail unless it ends exactly with this day in UTC, which is included, or at this time
     #[arg(long, value_name = "DATE", value_parser = moment)]
     to: Option<Moment>,
-    #[command(flatten)]
-    format: Format,
+    /// Print CSV, with the opening and the closing balance as the first and the last row
+    #[arg(long, conflicts_with = "json")]
+    csv: bool,
 }
 
 impl VerifyStatement {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
-        let read = std::fs::File::open(&self.file).and_then(|mut file| Statement::read(&mut file));
-        let statement = read.map_err(ArchiveError::file(&self.file))?;
-        let known = self.pinned.check(&statement.genesis, &self.file.display())?;
-        let proven =
-            statement.verify(&known).map_err(ArchiveError::invalid(self.file.display()))?;
-        self.check_scope(&statement, &proven)?;
-        print(&report(statement.account, &proven, self.format)?)
+    pub(crate) fn is_given(&self) -> bool {
+        self.account.is_some() || self.from.is_some() || self.to.is_some() || self.csv
+    }
+
+    pub(crate) fn run(
+        &self,
+        file: &Path,
+        genesis_hash: Digest,
+        wallet_dir: Option<PathBuf>,
+        json: bool,
+    ) -> anyhow::Result<()> {
+        let read = std::fs::File::open(file).and_then(|mut file| Statement::read(&mut file));
+        let statement = read.map_err(ArchiveError::file(file))?;
+        let known = Pinned { genesis_hash }.check(&statement.genesis, &file.display())?;
+        let proven = statement.verify(&known).map_err(ArchiveError::invalid(file.display()))?;
+        self.check_scope(&statement, &proven, &Wallet { wallet_dir })?;
+        print(&report(statement.account, &proven, Format { json, csv: self.csv })?)
     }
 
     /// Checks that a verified statement has the account and the period that the user expects.
-    fn check_scope(&self, statement: &Statement, proven: &Parts<'_>) -> anyhow::Result<()> {
+    fn check_scope(
+        &self,
+        statement: &Statement,
+        proven: &Parts<'_>,
+        wallet: &Wallet,
+    ) -> anyhow::Result<()> {
         let (first, last) = ends(&statement.parts)?;
         let ((oldest, _), (genesis, _)) = ends(proven)?;
         if let Some(text) = &self.account {
-            let wanted = self.wallet.account(text, genesis).context("--account")?;
+            let wanted = wallet.account(text, genesis).context("--account")?;
             ensure!(
                 statement.account == wanted,
                 "the statement is of {}, not of --account {text}",

@@ -265,7 +265,7 @@ fn report(
     if !fee_seeds.is_empty() {
         text += &format!(
             "\nThe keys of the fee accounts are in {dir}/{FEES_DIR}. No replica needs them. To \
-             spend the fees:\n  smt-node wallet import --key-file {dir}/{FEES_DIR}/SHARD.key\n"
+             spend the fees:\n  smt-node wallet recover --key-file {dir}/{FEES_DIR}/SHARD.key\n"
         );
     }
     let first = members.keys().next().map(|node| KeyFile::name(*node)).unwrap_or_default();

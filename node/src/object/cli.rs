@@ -65,10 +65,8 @@ pub enum Action {
     HandOver(HandOver),
     /// Rerun an object's failed reply methods. Anybody may do this
     Retry(Retry),
-    /// Call a method. Without a method, list what the object offers
+    /// Call a method, or watch its answer with --watch. Without a method, list what the object offers
     Call(Call),
-    /// Show the answer of a read-only method, and print it again whenever it changes
-    Watch(Watch),
     /// Show operations on an object as they run, with what its program logs
     Logs(Logs),
     /// Write a client for an object or a program, in TypeScript, Python or Rust, or for another
@@ -395,6 +393,13 @@ pub struct Call {
     /// seen
     #[arg(long)]
     pub confirmed: bool,
+    /// For getters: print the answer again whenever it changes, until interrupted
+    #[arg(
+        long,
+        requires = "method",
+        conflicts_with_all = ["confirmed", "pay", "own_gas", "no_wait", "simulate"]
+    )]
+    pub watch: bool,
     /// For payable methods: send this many base units with the call. If the object refuses the
     /// call, they are returned
     #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
@@ -422,23 +427,6 @@ pub struct Call {
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub timeout: u32,
     /// The key that signs.
-    #[command(flatten)]
-    pub signer: Signer,
-}
-
-/// Flags of `object watch`.
-#[derive(Debug, Args)]
-pub struct Watch {
-    /// Address of the object (smtdev1…), or `table` or `registry`
-    #[arg(value_name = "OBJECT")]
-    pub object: String,
-    /// Name of the method
-    #[arg(value_name = "METHOD")]
-    pub method: String,
-    /// The method's arguments, as for `call`
-    #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
-    pub arguments: Vec<String>,
-    /// The key that logs in, if the node requires that.
     #[command(flatten)]
     pub signer: Signer,
 }

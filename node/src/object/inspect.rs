@@ -1,11 +1,11 @@
-//! The commands that inspect an object: `watch`, `logs`, `replay` and `state`.
+//! The commands that inspect an object: `call --watch`, `logs`, `replay` and `state`.
 //!
 //! The node returns arguments, answers and state as raw bytes. The commands decode them with the
 //! object's [description](smt_ledger::objects::Description).
 //!
-//! A failure with `Exit::Unfinished` is temporary, so `watch` and `logs` wait and retry.
+//! A failure with `Exit::Unfinished` is temporary, so `call --watch` and `logs` wait and retry.
 
-use super::cli::{Logs, Replay, State, Watch};
+use super::cli::{Call, Logs, Replay, State};
 use super::entries::{DecodedKey, within};
 use super::session::{FoundObject, Session, method, usage};
 use serde_json::{Value, json};
@@ -60,13 +60,13 @@ fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent>
     })
 }
 
-/// Runs `object watch`: prints a getter's answer whenever it changes, until interrupted.
+/// Runs `object call --watch`: prints a getter's answer whenever it changes, until interrupted.
 ///
 /// Reads the answer once, and then follows a subscription. If the subscription fails or ends, both
 /// steps are repeated, so the command falls back to polling.
-pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<Report, Failure> {
+pub(super) fn watch(session: &Session, flags: &Call, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
-    let method = method(&object.description, &flags.method)?;
+    let method = method(&object.description, flags.method.as_deref().unwrap_or_default())?;
     if method.kind != MethodKind::Getter {
         return Err(usage(format!(
             "{} changes the object: only methods that read can be watched",

@@ -50,6 +50,7 @@ fn subject(action: &Action) -> Option<&String> {
         Action::Remove(flags) => Some(&flags.name),
         Action::HandOver(flags) => Some(&flags.object),
         Action::Retry(flags) => Some(&flags.object),
+        Action::Call(flags) if flags.watch => None,
         // The registry's methods take the object as their first argument.
         Action::Call(flags) if flags.object == "registry" => flags.arguments.first(),
         Action::Call(flags) => Some(&flags.object),
@@ -58,7 +59,6 @@ fn subject(action: &Action) -> Option<&String> {
         | Action::Build(_)
         | Action::DryRun
         | Action::Create(_)
-        | Action::Watch(_)
         | Action::Logs(_)
         | Action::Client(_)
         | Action::Replay(_)

@@ -41,7 +41,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Settings come from defaults, the file of --config, environment variables and flags; later ones
 /// win. In the file, keys are the flags' names with underscores; --rpc is `rpc_addr`, and the
 /// endpoint's limits are in the table `rpc`. Environment variables are SMT_GENESIS, SMT_RPC_ADDR,
-/// SMT_RPC_BATCH_CALLS_MAX, … `smt-node config show --origin` with the same flags shows each value
+/// SMT_RPC_BATCH_CALLS_MAX, … `smt-node config --origin` with the same flags shows each value
 /// and its source.
 #[derive(Debug, Args)]
 pub struct RunCommand {
@@ -124,7 +124,7 @@ pub struct RunCommand {
     /// state. One prover is enough for a network.
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
-    /// Serve a faucet with this key, made by `smt-node faucet new`. Without --keys and --follow,
+    /// Serve a faucet with this key, made by `smt-node faucet --new`. Without --keys and --follow,
     /// the node follows the shard of the faucet's account. Use a key on one node only.
     #[arg(long, value_name = "FILE")]
     faucet_key: Option<PathBuf>,

@@ -1,4 +1,4 @@
-//! Selects the wallet and the network for the commands `wallet`, `object`, `light` and `receipt`.
+//! Selects the wallet and the network for the commands `wallet`, `object`, `light` and `verify`.
 //!
 //! A wallet holds the user's names for networks, each with a genesis hash and the URLs of some
 //! endpoints. The built-in name `local` means the development network on this machine. Two flags
@@ -29,7 +29,7 @@ pub struct Choice {
     #[arg(long, global = true, value_name = "DIR", env = "SMT_WALLET_DIR")]
     pub wallet_dir: Option<PathBuf>,
     /// Name of the network; `local` is the development network on this machine [default: see
-    /// `smt-node network list`]
+    /// `smt-node network`]
     #[arg(long, global = true, value_name = "NAME", env = "SMT_NETWORK")]
     pub network: Option<NetworkName>,
 }

@@ -1,4 +1,4 @@
-//! Declares the subcommands and flags of `smt-node wallet` and `smt-node receipt`.
+//! Declares the subcommands and flags of `smt-node wallet` and `smt-node verify`.
 //!
 //! clap turns the doc comments of subcommands and flags into the help text, so those comments
 //! address the user.
@@ -54,13 +54,12 @@ pub enum Action {
     New(New),
     /// Show a key's recovery phrase
     Phrase(ShowPhrase),
-    /// Recover a key from its phrase, read from the terminal, a file or standard input
+    /// Recover a key from its phrase, or import a bare key with --key-file
     Recover(Recover),
-    /// Import a key: 64 hex digits from the terminal, a file or standard input
-    Import(Import),
     /// List the keys. Needs no passphrase
     List(List),
-    /// Show the money of accounts, and what they hold of the assets in your list
+    /// Show the money of accounts and what they hold of the assets in your list, or with --private
+    /// a private balance
     Balance(Balance),
     /// Ask the network's faucet for money, and wait until you can spend it
     Faucet(Faucet),
@@ -70,24 +69,23 @@ pub enum Action {
     /// Print a new id for --id. Works offline
     NewId,
     /// Make sure that an id never pays, or learn that it has paid. Costs a fee
-    Cancel(End),
-    /// Make sure that an id which is too old to cancel never pays again. Costs a fee. Only the
-    /// archive shows whether it has paid before
-    Revoke(End),
+    Cancel(Cancel),
     /// Move public money into your private balance. Everybody sees the payer and the amount
     Shield(private::Shield),
     /// Pay a public address from your private balance. Everybody sees the payee, the amount and the
     /// memo
     Unshield(private::Unshield),
-    /// Show your private address, balance and history, or write the viewing key for them
-    #[command(subcommand)]
-    Private(private::Account),
-    /// Show or create the shielded pool that holds the private balances
-    #[command(subcommand)]
+    /// Show the address at which a key receives private payments
+    PrivateAddress(private::ShowAddress),
+    /// Write an account's viewing key, which can read all its past and future private payments but
+    /// cannot spend
+    ViewingKey(private::WriteViewingKey),
+    /// Show the terms and the size of the shielded pool, which holds the private balances
     Pool(private::Pool),
-    /// List the ids of an account's commands that have not printed an answer
+    /// List the ids of an account's commands that have not printed an answer, or finish its
+    /// private payments
     Open(Open),
-    /// List an account's payments, newest first
+    /// List an account's public or private payments, newest first
     History(History),
     /// Fetch the receipt of a payment, of an object's reply or of an operation, and verify it
     Receipt(FetchReceipt),
@@ -97,9 +95,6 @@ pub enum Action {
     Submit(Submit),
     /// Fetch the network's genesis file and verify it
     Genesis(FetchGenesis),
-    /// Set aside all data about a network. Use it after the network was restarted from scratch with
-    /// the same number
-    Forget(Forget),
 }
 
 /// Flags of `wallet new`.
@@ -163,25 +158,11 @@ pub struct Recover {
         value_parser = clap::value_parser!(u32).range(..=i64::from(ACCOUNT_MAX))
     )]
     pub account: u32,
+    /// Import a key of 64 hex digits instead, which has no private balance. Name its file, or - for
+    /// standard input. Without a name, the terminal asks for the key
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["phrase_file", "account"])]
+    pub key_file: Option<Option<PathBuf>>,
     /// Where the new passphrase comes from.
-    #[command(flatten)]
-    pub passphrase: PassphraseSource,
-    /// The prefix of addresses.
-    #[command(flatten)]
-    pub prefix: Prefix,
-}
-
-/// Flags of `wallet import`.
-#[derive(Debug, Args)]
-pub struct Import {
-    /// Name of the key [default: the first free one of key-1, key-2, …]
-    #[arg(long)]
-    pub name: Option<KeyName>,
-    /// File with the key as 64 hex digits, or - for standard input. By default, the terminal asks
-    /// for it
-    #[arg(long, value_name = "FILE")]
-    pub key_file: Option<PathBuf>,
-    /// Where the passphrase comes from.
     #[command(flatten)]
     pub passphrase: PassphraseSource,
     /// The prefix of addresses.
@@ -200,15 +181,18 @@ pub struct List {
 /// Flags of `wallet balance`.
 #[derive(Debug, Args)]
 pub struct Balance {
-    /// Names of keys or addresses [default: all keys]
-    #[arg(value_name = "NAME|ADDRESS")]
+    /// Names of keys or addresses [default: all keys; with --private, the wallet's only key]
+    #[arg(value_name = "NAME|ADDRESS", conflicts_with = "viewing_key")]
     pub accounts: Vec<String>,
     /// Add a token or a collection of inscriptions to your list
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "private")]
     pub add_asset: Vec<String>,
     /// Take an asset off your list. You keep what you hold of it
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "private")]
     pub remove_asset: Vec<String>,
+    /// The flags for a private balance.
+    #[command(flatten)]
+    pub view: private::View,
 }
 
 /// Flags of `wallet faucet`.
@@ -333,17 +317,28 @@ pub struct Open {
     /// Name of a key, or an address [default: the wallet's only key]
     #[arg(value_name = "ACCOUNT")]
     pub account: Option<String>,
+    /// Continue the key's private payments whose outcome was never shown, unless they have expired.
+    /// Repeating it is safe
+    #[arg(long)]
+    pub finish: bool,
+    /// Longest time to wait for each step of --finish, in seconds [default: 30]
+    #[arg(long, value_name = "SECONDS", requires = "finish")]
+    pub timeout: Option<u32>,
     /// The source of the passphrase, which is needed only if the key has open private payments.
     #[command(flatten)]
     pub passphrase: PassphraseSource,
 }
 
-/// Flags of `wallet cancel` and `wallet revoke`.
+/// Flags of `wallet cancel`.
 #[derive(Debug, Args)]
-pub struct End {
+pub struct Cancel {
     /// The id that the payment's command has printed or was given
     #[arg(value_name = "UUID")]
     pub id: String,
+    /// For an id that is too old to cancel: make sure that it never pays again. Only the archive
+    /// shows whether it has paid before
+    #[arg(long)]
+    pub revoke: bool,
     /// The key that signs.
     #[command(flatten)]
     pub payer: Payer,
@@ -356,14 +351,22 @@ pub struct End {
 #[derive(Debug, Args)]
 pub struct History {
     /// Name of a key, or an address [default: the wallet's only key]
-    #[arg(value_name = "NAME|ADDRESS")]
+    #[arg(value_name = "NAME|ADDRESS", conflicts_with = "viewing_key")]
     pub account: Option<String>,
     /// Number of payments, 1 to 100
-    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100))]
+    #[arg(
+        long,
+        default_value_t = 20,
+        value_parser = clap::value_parser!(u32).range(1..=100),
+        conflicts_with = "private"
+    )]
     pub limit: u32,
     /// Show the next page. Give the cursor that was printed at the end of the previous page
-    #[arg(long, value_name = "CURSOR")]
+    #[arg(long, value_name = "CURSOR", conflicts_with = "private")]
     pub before: Option<String>,
+    /// The flags for private payments.
+    #[command(flatten)]
+    pub view: private::View,
 }
 
 /// Flags of `wallet receipt`.
@@ -451,41 +454,10 @@ pub struct FetchGenesis {
     pub hash: Option<Digest>,
 }
 
-/// Flags of `wallet forget`.
-#[derive(Debug, Args)]
-pub struct Forget {
-    /// Number of the network
-    #[arg(long, value_name = "N")]
-    pub network_id: u32,
-}
-
-/// Verify receipts offline.
-///
-/// Exit codes: 0 the receipt is valid; 1 it is not, with the reason; 2 wrong command line.
-#[derive(Debug, Args)]
-pub struct ReceiptCommand {
-    /// Print one line of JSON instead of text
-    #[arg(long, global = true)]
-    pub json: bool,
-    /// What to do.
-    #[command(subcommand)]
-    pub action: ReceiptAction,
-}
-
-/// Commands for receipts.
-#[derive(Debug, Subcommand)]
-pub enum ReceiptAction {
-    /// Verify a receipt against a genesis, offline
-    ///
-    /// A receipt from before a restart proves nothing, because the old keys may have leaked. The
-    /// command exchanges it at a node for one that the new genesis proves. Keep that with --out.
-    Verify(VerifyReceipt),
-}
-
-/// Flags of `receipt verify`.
+/// The flags of `verify` that name the file and the network, and those for receipts.
 #[derive(Debug, Args)]
 pub struct VerifyReceipt {
-    /// File with the receipt in binary form, or - for standard input
+    /// The receipt or the statement, or - for a receipt on standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// The network's genesis file [default: the wallet's copy, for --genesis-hash or the chosen

@@ -1,4 +1,4 @@
-//! Runs the subcommands of `smt-node wallet` and `smt-node receipt`.
+//! Runs the subcommands of `smt-node wallet`, and verifies receipts for `smt-node verify`.
 
 mod cold;
 mod faucet;
@@ -14,13 +14,12 @@ mod silence;
 
 pub(crate) use super::choice::wallet_dir;
 pub(crate) use payments::{pay, signing_key};
+pub(crate) use proofs::trusted_network;
 pub use proofs::verify;
 
 use super::choice::Choice;
 use super::cli::private::{CreatePool, Unshield};
-use super::cli::{
-    Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, Sum, WalletCommand,
-};
+use super::cli::{Action, Common, Payer, Prefix, Send, Sum, WalletCommand};
 use super::input::read_input;
 use ciborium::Value as Cbor;
 use smt_api::error::ErrorKind;
@@ -30,7 +29,7 @@ use smt_pool::PrivateAddress;
 use smt_private::{NetworkPool, Node};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
-use smt_types::payment::{Intent, read_call};
+use smt_types::payment::read_call;
 use smt_types::{Address, Digest, NetworkId};
 use smt_wallet::ids::Once;
 use smt_wallet::keyring::Keyring;
@@ -122,8 +121,8 @@ pub fn run(command: WalletCommand, objects: ObjectSteps) -> Result<Report, Failu
         Action::New(flags) => keys::new(&context, &flags),
         Action::Phrase(flags) => keys::phrase(&context, &flags),
         Action::Recover(flags) => keys::recover(&context, &flags),
-        Action::Import(flags) => keys::import(&context, &flags),
         Action::List(flags) => keys::list(&context, &flags),
+        Action::Balance(flags) if flags.view.private => private::balance(&context, &flags),
         Action::Balance(flags) => queries::balance(&context, &flags),
         Action::Faucet(flags) => faucet::faucet(&context, &flags),
         Action::Send(flags) => match &flags.what {
@@ -135,23 +134,24 @@ pub fn run(command: WalletCommand, objects: ObjectSteps) -> Result<Report, Failu
             None => payments::send_requested(&context, flags),
         },
         Action::NewId => Ok(ids::new_id()),
-        Action::Cancel(flags) => ids::end(&context, &flags, Intent::Cancel),
-        Action::Revoke(flags) => ids::end(&context, &flags, Intent::Revoke),
+        Action::Cancel(flags) => ids::cancel(&context, &flags),
         Action::Shield(flags) => {
             guard(&flags.once, flags.amount, private::shield(&context, &flags))
         }
         Action::Unshield(flags) => {
             guard(&flags.once, flags.what.amount, private::unshield(&context, &flags))
         }
-        Action::Private(action) => private::account(&context, &action),
-        Action::Pool(action) => private::pool(&context, &action),
+        Action::PrivateAddress(flags) => private::address(&context, &flags),
+        Action::ViewingKey(flags) => private::write_viewing_key(&context, &flags),
+        Action::Pool(flags) => private::pool(&context, &flags),
+        Action::Open(flags) if flags.finish => private::finish(&context, &flags),
         Action::Open(flags) => ids::list(&context, &flags),
+        Action::History(flags) if flags.view.private => private::history(&context, &flags),
         Action::History(flags) => queries::history(&context, flags),
         Action::Receipt(flags) => proofs::receipt(&context, &flags),
         Action::Sign(flags) => cold::sign(&context, &flags),
         Action::Submit(flags) => cold::submit(&context, &flags),
         Action::Genesis(flags) => proofs::genesis(&context, &flags),
-        Action::Forget(flags) => proofs::forget(&context, &flags),
     }
 }
 
@@ -161,17 +161,6 @@ impl WalletCommand {
     pub fn run(self, objects: ObjectSteps) -> ExitCode {
         let as_json = self.common.json;
         finish(run(self, objects), as_json).into()
-    }
-}
-
-impl ReceiptCommand {
-    /// Runs the command and prints its outcome. Works offline.
-    #[must_use]
-    pub fn run(self) -> ExitCode {
-        let as_json = self.json;
-        let ReceiptAction::Verify(flags) = self.action;
-        let exit: Exit = finish(verify(&flags), as_json);
-        exit.into()
     }
 }
 

@@ -1,13 +1,13 @@
 //! Declares the subcommands of `smt-node zk`, which manage proving and verifying keys, and
 //! dispatches to them.
 
-use super::exchange::{Export, Import, WriteCircuit};
+use super::exchange::{Export, Import};
 use super::setup::Setup;
 use clap::{Args, Subcommand};
 use smt_base::output::finish;
 use std::process::ExitCode;
 
-/// Make, import and export the keys that proofs of a network's state are made with.
+/// Make, import and export the keys that proofs are made with.
 ///
 /// Exit codes: 0 done; 1 refused or failed, with the reason; 2 wrong command line.
 #[derive(Debug, Args)]
@@ -23,7 +23,6 @@ pub struct ZkCommand {
 #[derive(Debug, Subcommand)]
 enum Action {
     Setup(Setup),
-    Circuit(WriteCircuit),
     Import(Import),
     Export(Export),
 }
@@ -34,7 +33,6 @@ impl ZkCommand {
     pub fn run(self) -> ExitCode {
         let outcome = match &self.action {
             Action::Setup(flags) => flags.run(),
-            Action::Circuit(flags) => flags.run(),
             Action::Import(flags) => flags.run(),
             Action::Export(flags) => flags.run(),
         };

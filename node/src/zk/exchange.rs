@@ -24,16 +24,6 @@ struct Circuit {
     name: String,
 }
 
-/// Write a compiled circuit as an .r1cs file, for a ceremony with snarkjs.
-#[derive(Debug, Args)]
-pub(super) struct WriteCircuit {
-    /// File to write
-    #[arg(value_name = "FILE")]
-    file: PathBuf,
-    #[command(flatten)]
-    circuit: Circuit,
-}
-
 /// Import the key of a ceremony, for provers and for the genesis of a new network.
 ///
 /// This refuses a malformed key, a development key, and one that lists no secret contribution. It
@@ -47,11 +37,13 @@ pub(super) struct Import {
     circuit: Circuit,
 }
 
-/// Export the development key as a .zkey file, to prove with snarkjs. It has no record of
-/// contributions.
+/// Write a compiled circuit or its development key for snarkjs.
+///
+/// A ceremony starts from the circuit. The development key serves to prove with snarkjs, and has
+/// no record of contributions.
 #[derive(Debug, Args)]
 pub(super) struct Export {
-    /// File to write
+    /// File to write: NAME.r1cs for the circuit, or NAME.zkey for the development key
     #[arg(value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]
@@ -80,19 +72,6 @@ pub(super) fn compiled(given: Option<&Path>, name: &str) -> Result<PathBuf, Fail
 /// Returns the name of the setting for this circuit's verifying key in a network's description.
 pub(super) fn description_field(circuit: &str) -> &'static str {
     if circuit == smt_verify::JOIN.name { "join_verifying_key" } else { "verifying_key" }
-}
-
-impl WriteCircuit {
-    pub(super) fn run(&self) -> Result<Report, Failure> {
-        let Circuit { circuits, name } = &self.circuit;
-        create(&self.file, |out| {
-            let bytes = artefacts::r1cs_file(&compiled(circuits.as_deref(), name)?, name)
-                .map_err(no_circuit)?;
-            out.write_all(&bytes).map_err(|error| Failure::file(&self.file, &error))
-        })?;
-        let file = self.file.display().to_string();
-        Ok(Report::new(format!("wrote the circuit {name} to {file}"), json!({ "file": file })))
-    }
 }
 
 impl Import {
@@ -150,6 +129,29 @@ impl Import {
 
 impl Export {
     pub(super) fn run(&self) -> Result<Report, Failure> {
+        match self.file.extension().and_then(|suffix| suffix.to_str()) {
+            Some("r1cs") => self.write_circuit(),
+            Some("zkey") => self.write_development_key(),
+            _ => {
+                let text = "name a file that ends in .r1cs for the circuit, or in .zkey for the \
+                            development key";
+                Err(Failure::text(Exit::Usage, "usage", text))
+            }
+        }
+    }
+
+    fn write_circuit(&self) -> Result<Report, Failure> {
+        let Circuit { circuits, name } = &self.circuit;
+        create(&self.file, |out| {
+            let bytes = artefacts::r1cs_file(&compiled(circuits.as_deref(), name)?, name)
+                .map_err(no_circuit)?;
+            out.write_all(&bytes).map_err(|error| Failure::file(&self.file, &error))
+        })?;
+        let file = self.file.display().to_string();
+        Ok(Report::new(format!("wrote the circuit {name} to {file}"), json!({ "file": file })))
+    }
+
+    fn write_development_key(&self) -> Result<Report, Failure> {
         // Fail early if the output file exists, because generating the key is slow.
         ensure_absent(&self.file)?;
         let Circuit { circuits, name } = &self.circuit;

@@ -13,9 +13,9 @@ use smt_genesis::Trust;
 use smt_verify::{JOIN, step_circuit};
 use smt_zk::{artefacts, recursion, solo};
 use std::io::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-/// Make the key for the proofs of a test network, without a ceremony.
+/// Make the key for the proofs or the shielded pool of a test network, without a ceremony.
 ///
 /// The key's secrets are random. They are never written anywhere, and are gone when the command
 /// ends. Nobody else can check that, so readers of the network's proofs trust you, and
@@ -26,33 +26,54 @@ pub(super) struct Setup {
     /// 4 by default
     // This flag has no default, because a key for the wrong number of replicas would go unnoticed
     // until provers use it. By then the genesis has fixed the key.
-    #[arg(long, value_name = "N", required_unless_present = "join")]
+    #[arg(long, value_name = "N", required_unless_present_any = ["join", "pool"])]
     replicas: Option<u8>,
     /// Make the key of the circuit Join instead of Step. A network needs both if it has more than
     /// 27 shards, or more than 9 with four or nine replicas each
     #[arg(long, conflicts_with = "replicas")]
     join: bool,
+    /// Make the proving key of the shielded pool instead. The pool's users have to trust you
+    #[arg(long, conflicts_with_all = ["replicas", "join", "out"])]
+    pool: bool,
     /// Directory for the proving key. Compiled circuits in it are used instead of the installed
     /// ones
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: PathBuf,
     /// File for the verifying key, which the network's description names
-    #[arg(long, value_name = "FILE")]
-    out: PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "pool")]
+    out: Option<PathBuf>,
 }
 
 impl Setup {
     pub(super) fn run(&self) -> Result<Report, Failure> {
-        let name = self.circuit()?;
-        ensure_absent(&self.out)?;
-        let compiled = compiled(Some(&self.circuits), name)?;
-        prepare_folder(&self.circuits)?;
         // A core dump would write the setup's secrets to disk.
         smt_base::process::forbid_core_dumps();
+        // Exactly one of --out and --pool is given.
+        match &self.out {
+            Some(file) => self.key_of_state(file),
+            None => self.key_of_pool(),
+        }
+    }
+
+    fn key_of_pool(&self) -> Result<Report, Failure> {
+        prepare_folder(&self.circuits)?;
+        let (_, file) = smt_pool::Prover::solo(&self.circuits).map_err(refused)?;
+        let file = file.display().to_string();
+        let human = format!(
+            "the proving key is in {file}; name it as `pool_key` in the network's description"
+        );
+        Ok(Report::new(human, json!({ "proving_key": file })))
+    }
+
+    fn key_of_state(&self, file: &Path) -> Result<Report, Failure> {
+        let name = self.circuit()?;
+        ensure_absent(file)?;
+        let compiled = compiled(Some(&self.circuits), name)?;
+        prepare_folder(&self.circuits)?;
         say(&format!("making a key for {name}; this takes minutes"));
         // Make the key inside `create`, so that an unwritable file is noticed before minutes of
         // work.
-        let (hash, proving) = create(&self.out, |out| {
+        let (hash, proving) = create(file, |out| {
             let constraints = artefacts::r1cs(&compiled, name).map_err(no_circuit)?;
             let key = solo::key(&constraints, &mut progress("key")).map_err(refused)?;
             let hash = recursion::vk_hash(&key.vk).map_err(refused)?;
@@ -60,10 +81,10 @@ impl Setup {
             // differs only in its extension.
             let kept = artefacts::keep(&self.circuits, name, &key, &hash).map_err(no_circuit)?;
             let bytes = std::fs::read(&kept).map_err(|error| Failure::file(&kept, &error))?;
-            out.write_all(&bytes).map_err(|error| Failure::file(&self.out, &error))?;
+            out.write_all(&bytes).map_err(|error| Failure::file(file, &error))?;
             Ok((hash, kept.with_extension("key")))
         })?;
-        let (out, proving, trust) = (self.out.display(), proving.display(), Trust::Coordinator);
+        let (out, proving, trust) = (file.display(), proving.display(), Trust::Coordinator);
         let field = description_field(name);
         let human = format!(
             "verifying key  {out}: name it as {field} in the description of a test \

@@ -123,13 +123,7 @@ fn settings(arguments: &[String], environment: &BTreeMap<String, String>) -> Str
     let (run, flags) = arguments.split_first().unwrap();
     assert_eq!(run, "run");
     let mut command = Command::new(PROGRAM);
-    let output = command
-        .args(["config", "show"])
-        .args(flags)
-        .env_clear()
-        .envs(environment)
-        .output()
-        .unwrap();
+    let output = command.arg("config").args(flags).env_clear().envs(environment).output().unwrap();
     assert!(output.status.success(), "{flags:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }

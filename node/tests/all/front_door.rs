@@ -40,7 +40,7 @@ const WITH_URL: [&str; 8] = [
     "object show table --rpc URL",
     "light fetch --out proof --rpc URL",
     "status --rpc URL",
-    "peers --rpc URL",
+    "status --peers --rpc URL",
     "network add other URL --genesis-hash HASH",
     "join URL --genesis-hash HASH",
     "archive fetch URL copy --genesis-hash HASH",
@@ -74,11 +74,11 @@ fn every_command_sends_a_password_and_none_prints_it() {
     };
     for (line, code) in [
         ("network add saved URL --genesis genesis --genesis-hash HASH", 0),
-        ("network list --json", 0),
+        ("network --json", 0),
         ("wallet --help", 0),
-        ("config show --archive-url URL", 0),
-        ("config show --faucet-url URL", 2),
-        ("config show --config bad.toml", 2),
+        ("config --archive-url URL", 0),
+        ("config --faucet-url URL", 2),
+        ("config --config bad.toml", 2),
         ("explorer page --endpoint URL", 2),
         ("wallet list --network URL", 2),
         ("status URL", 2),
@@ -92,7 +92,7 @@ fn every_command_sends_a_password_and_none_prints_it() {
         let (_, text) = run(&user, &format!("{line} --log trace"), &url);
         assert_eq!(has_password.try_iter().min(), Some(true), "{line}: {text}");
     }
-    for line in WITH_URL.into_iter().chain(["prove --rpc URL", "config show --archive-url URL"]) {
+    for line in WITH_URL.into_iter().chain(["prove --rpc URL", "config --archive-url URL"]) {
         for bad in ["127.0.0.1:9401", "http://127.0.0.1:99999", "http://ann:1/sesame@localhost"] {
             let (code, text) = run(&user, line, bad);
             assert!(code == 2 && text.contains("expected a URL"), "{line}: {text}");

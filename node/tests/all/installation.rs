@@ -85,9 +85,9 @@ fn assert_names_no_checkout(file: &Path) {
 
 #[test]
 fn an_installed_circuit_is_found_unpacked_and_checked() {
-    let (machine, line) = (Machine::new(), "zk circuit out.r1cs --name transfer-16");
+    let (machine, line) = (Machine::new(), "zk export out.r1cs --name transfer-16");
     machine.refuses(line, "share/smt-node/circuits; install the whole archive");
-    machine.refuses("zk circuit out.r1cs --name transfer", "there is no circuit transfer");
+    machine.refuses("zk export out.r1cs --name transfer", "there is no circuit transfer");
     machine.install_circuit("transfer-16.r1cs.br", &PACKED[..PACKED.len() / 2]);
     machine.refuses(line, "unpacking");
     machine.install_circuit("transfer-16.r1cs.br", PACKED);

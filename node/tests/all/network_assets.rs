@@ -290,7 +290,7 @@ fn of_two_buyers_one_gets_the_inscription_and_the_other_the_money_back() {
 
     let verify = |receipt: &[u8]| {
         std::fs::write(folder.path().join("receipt.bin"), receipt).unwrap();
-        let mut command = smt(&["receipt", "verify", "receipt.bin", "--genesis", "genesis.bin"]);
+        let mut command = smt(&["verify", "receipt.bin", "--genesis", "genesis.bin"]);
         smt_harness::output(command.current_dir(&folder).env("SMT_WALLET_DIR", folder.path()))
     };
     let verified = verify(&sale.receipt).unwrap();

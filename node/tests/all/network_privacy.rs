@@ -349,8 +349,7 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     });
     assert_eq!(ask_as_peer(&home, foe, &replica.peer, &requests), []);
     replica.process.wait_error(&format!("--admit {refused}"));
-    let mut export =
-        home.command("snapshot export copy --genesis net/genesis.bin --shard 0 --identity");
+    let mut export = home.command("db export copy --genesis net/genesis.bin --shard 0 --identity");
     smt_harness::output(
         export.arg(home.state(friend)).args(["--from", &replica.peer]).current_dir(&home.dir),
     )

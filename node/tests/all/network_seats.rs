@@ -115,7 +115,7 @@ impl Site {
     }
 
     fn until_status(&self, machine: &str, expected: &str) {
-        self.until(machine, "smt-node seat status --state $state", &format!("…{expected}…"));
+        self.until(machine, "smt-node status --seats --state $state", &format!("…{expected}…"));
     }
 
     fn refuses(&self, machine: &str, words: &str, why: &str) {
@@ -234,10 +234,7 @@ impl Site {
     }
 
     fn verify(&self, receipt: &Path) {
-        self.at(
-            "",
-            &format!("smt-node receipt verify {} --genesis genesis.bin", receipt.display()),
-        );
+        self.at("", &format!("smt-node verify {} --genesis genesis.bin", receipt.display()));
     }
 
     fn metrics(&self, machine: &str, name: &str) -> Vec<f64> {
@@ -367,16 +364,13 @@ fn a_backlog_of_credits_outlives_all_replicas_that_have_issued_it() {
         committee[seat] = new;
     }
     let file = format!(
-        "smt-node snapshot export backlog --genesis genesis.bin --shard 0 --from {}",
+        "smt-node db export backlog --genesis genesis.bin --shard 0 --from {}",
         site.machines["third"].peer
     );
     site.at("", &file);
     assert!(site.metrics("third", "smt_outbox_credits")[0] >= CREDITS as f64);
     assert!(fs::metadata(site.home.path("backlog")).unwrap().len() > CREDITS * 181);
-    site.at(
-        "",
-        "smt-node snapshot import backlog --genesis genesis.bin --follow 0 --state imported",
-    );
+    site.at("", "smt-node db import backlog --genesis genesis.bin --follow 0 --state imported");
 
     down.iter().for_each(|machine| site.run_own(machine));
     down.iter()
@@ -413,8 +407,8 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
         .create(&site.home.path("foreign.request"))
         .unwrap();
     site.refuses("root-0", "seat approve foreign.request", "is for the network with genesis 0707");
-    site.refuses("root-0", "rules approve 1 --confirm", "only rises");
-    site.refuses("root-0", "rules approve 60000 --confirm", "knows rules up to");
+    site.refuses("root-0", "seat approve --rules 1 --confirm", "only rises");
+    site.refuses("root-0", "seat approve --rules 60000 --confirm", "knows rules up to");
     site.refuses("root-0", &format!("seat withdraw {key}"), "no approval");
     assert_eq!(site.seats("root-0").approvals, []);
 
@@ -457,7 +451,7 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
 
     let all = ["root-0", "root-1", "root-2"];
     site.follow_guide("New rules", "root", &[("all", &all), ("quorum", &all[..2])]);
-    site.refuses("root-0", "rules withdraw 2", "too late");
+    site.refuses("root-0", "seat withdraw --rules 2", "too late");
     site.kill("root-2");
     site.pay("root-1", &alice, 1, &bob);
     site.verify(&first);
@@ -475,18 +469,18 @@ fn new_budgets_need_a_quorum_reach_followers_and_survive_a_restart() {
     output(home.genesis(&flags).current_dir(&home.dir)).unwrap();
     let mut site = Site::start(home, Vec::new());
     site.run("follower", FOLLOW);
-    site.refuses("root-0", "budgets approve --confirm", "name --fuel-per-second");
-    site.refuses("root-0", "budgets approve --fuel-per-second 5 --confirm", "must be between");
-    site.refuses("root-0", "budgets withdraw", "no open approval");
+    site.refuses("root-0", "seat approve --confirm", "required arguments");
+    site.refuses("root-0", "seat approve --fuel-per-second 5 --confirm", "must be between");
+    site.refuses("root-0", "seat withdraw --budgets", "no open approval");
     let approve = |fuel: u64| {
-        format!("smt-node budgets approve --fuel-per-second {fuel} --state $state --confirm")
+        format!("smt-node seat approve --fuel-per-second {fuel} --state $state --confirm")
     };
 
     // Approvals of different numbers do not add up.
     assert!(site.at("root-0", &approve(7_000_000)).contains("of memory"));
     site.at("root-1", &approve(8_000_000));
     site.until_status("root-2", "7000000 fuel…approved by 1 of 2…8000000 fuel…approved by 1 of 2");
-    site.at("root-0", "smt-node budgets withdraw --state $state");
+    site.at("root-0", "smt-node seat withdraw --budgets --state $state");
     assert_eq!(site.seats("root-0").budgets.number, 0);
 
     let all = ["root-0", "root-1", "root-2"];
@@ -565,7 +559,7 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     site.pay("root-2", &alice, 1, &bob);
     assert_eq!(site.metrics("root-2", "smt_voting"), [0.0]);
     assert_eq!(site.metrics("root-2", "smt_seat_lost"), [1.0]);
-    site.refuses("root-2", "rules approve 2", "has no seat");
+    site.refuses("root-2", "seat approve --rules 2", "has no seat");
     assert_eq!(site.seats("root-0").since, once.since);
     site.check_nobody_is_blamed();
     site.kill(loser);
@@ -720,16 +714,16 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
         Some(ErrorKind::InvalidParams)
     );
 
-    let export = "smt-node snapshot export --genesis genesis.bin";
+    let export = "smt-node db export --genesis genesis.bin";
     site.at("", &format!("{export} running.snapshot --shard 0 --from {}", site.machines["c"].peer));
     site.at(
         "",
-        "smt-node snapshot import running.snapshot --genesis genesis.bin --follow 0 --state copy",
+        "smt-node db import running.snapshot --genesis genesis.bin --follow 0 --state copy",
     );
     site.at("", &format!("{export} stopped.snapshot --shard 0 --state copy"));
     site.at(
         "",
-        "smt-node snapshot import stopped.snapshot --genesis genesis.bin --follow 0 --state late",
+        "smt-node db import stopped.snapshot --genesis genesis.bin --follow 0 --state late",
     );
     site.run(
         "late",

@@ -440,7 +440,7 @@ fn a_snapshot_is_exported_checked_and_started_from() {
     caller.call(net.at(nodes[0]), "put", &json!(["colour", "red"]));
     net.at(nodes[0]).wait_epoch(4);
     let snapshot = |words: &[&str], more: &[(&str, std::path::PathBuf)]| {
-        let mut command = smt(&["snapshot"]);
+        let mut command = smt(&["db"]);
         command.args(words).arg("--genesis").arg(home.path("net/genesis.bin"));
         for (flag, value) in more {
             command.arg(flag).arg(value);

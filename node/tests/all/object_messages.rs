@@ -64,7 +64,7 @@ impl User {
     #[track_caller]
     fn verifies(&self, file: &str, code: i32, wanted: &[&str]) {
         self.output("wallet genesis --out genesis", 0);
-        self.sees(&format!("receipt verify {file} --genesis genesis"), code, wanted);
+        self.sees(&format!("verify {file} --genesis genesis"), code, wanted);
     }
 }
 

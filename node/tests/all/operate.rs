@@ -85,7 +85,7 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
         (&status["info"]["readiness"], &status["peers_connected"]),
         (&json!("ready"), &json!(2))
     );
-    let peers = run(&["peers", "--state", &state]);
+    let peers = run(&["status", "--peers", "--state", &state]);
     assert_eq!(
         text(&peers).lines().filter(|line| line.contains(" yes ")).count(),
         2,
@@ -324,7 +324,7 @@ fn settings_show_their_layer_and_unknown_keys_are_refused() {
     fs::write(&file, "state = \"kept\"\nrpc_addr = \"127.0.0.1:1\"\n[rpc]\nbatch_calls_max = 7\n")
         .unwrap();
     let show = |more: &[&str]| {
-        let mut command = smt(&["config", "show", "--config", file.to_str().unwrap()]);
+        let mut command = smt(&["config", "--config", file.to_str().unwrap()]);
         command
             .env("SMT_RPC_ADDR", "127.0.0.1:2")
             .env("SMT_LISTEN", HERE)

@@ -192,7 +192,7 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Option<Trapdoor>) -> Stri
                     _ if command.contains("genesis operator") => {
                         send(founders, index, &format!("{name}.operator"))
                     }
-                    _ if command.contains("faucet new") => faucet = value(&output, "address"),
+                    _ if command.contains("faucet --new") => faucet = value(&output, "address"),
                     _ if command.contains("genesis build") => {
                         assert!(!output.contains("WARNING"), "{output}");
                         hashes.push(value(&output, "genesis"));

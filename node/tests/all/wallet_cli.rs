@@ -6,7 +6,9 @@ use crate::support::serve::{serve, serve_tls};
 use clap::Parser;
 use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report, finish};
-use smt_node::wallet::cli::{ReceiptAction, ReceiptCommand, WalletCommand};
+use smt_node::network::NetworkCommand;
+use smt_node::verify::VerifyCommand;
+use smt_node::wallet::cli::WalletCommand;
 use smt_node::wallet::commands;
 use smt_types::address::Hrp;
 use smt_types::{Address, Amount, Canonical as _, Payment, RequestId, Seq};
@@ -18,7 +20,8 @@ use std::sync::Arc;
 #[derive(Debug, Parser)]
 enum Program {
     Wallet(Box<WalletCommand>),
-    Receipt(Box<ReceiptCommand>),
+    Verify(Box<VerifyCommand>),
+    Network(Box<NetworkCommand>),
 }
 
 struct Home {
@@ -59,10 +62,13 @@ impl Home {
                 command.common.rpc.get_or_insert_with(|| self.url.parse().unwrap());
                 commands::run(*command, smt_node::object::OBJECT_STEPS)
             }
-            Program::Receipt(command) => {
-                let ReceiptAction::Verify(mut flags) = command.action;
-                flags.choice.wallet_dir = Some(wallet.into());
-                commands::verify(&flags)
+            Program::Verify(mut command) => {
+                command.flags.choice.wallet_dir = Some(wallet.into());
+                commands::verify(&command.flags)
+            }
+            Program::Network(mut command) => {
+                command.wallet_dir = Some(wallet.into());
+                command.outcome()
             }
         }
     }
@@ -151,7 +157,8 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
     let home = Home::new();
     let made = home.json("wallet new --passphrase-file @passphrase");
     assert_eq!(made["name"], "key-1");
-    let kept = home.json("wallet import --name rich --key-file @key --passphrase-file @passphrase");
+    let kept =
+        home.json("wallet recover --name rich --key-file @key --passphrase-file @passphrase");
     assert_eq!(kept["address"], own().as_str());
     assert_eq!(home.json("wallet list")["keys"].as_array().unwrap().len(), 2);
     assert!(
@@ -184,7 +191,7 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
         format!("--genesis-hash {hash}"),
         format!("--genesis @genesis --genesis-hash {hash}"),
     ] {
-        let shown = home.json(&format!("receipt verify @receipt {source}"));
+        let shown = home.json(&format!("verify @receipt {source}"));
         assert_eq!(
             (shown["id"].as_str(), shown["paid"].as_bool(), shown["epoch"].as_str()),
             (Some(id), Some(true), Some("4"))
@@ -192,14 +199,14 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
     }
     let wrong = "0".repeat(64);
     assert_eq!(
-        home.fails(&format!("receipt verify @receipt --genesis @genesis --genesis-hash {wrong}")),
+        home.fails(&format!("verify @receipt --genesis @genesis --genesis-hash {wrong}")),
         failed("other_genesis")
     );
     assert_eq!(home.fails(&format!("wallet genesis --hash {wrong}")), failed("other_genesis"));
     let mut bytes = fs::read(home.path("receipt")).unwrap();
     bytes[100] ^= 1;
     fs::write(home.path("receipt"), bytes).unwrap();
-    assert_eq!(home.fails("receipt verify @receipt --genesis @genesis"), failed("receipt_refused"));
+    assert_eq!(home.fails("verify @receipt --genesis @genesis"), failed("receipt_refused"));
 }
 
 #[test]
@@ -430,11 +437,15 @@ fn an_id_that_is_too_old_is_never_replaced() {
         let (told, message, _) = home.failure(&line);
         assert_eq!(told, open("too_old"));
         assert!(
-            message.contains(&format!("wallet revoke {id}")) && message.contains("archive export"),
+            message.contains(&format!("wallet cancel --revoke {id}"))
+                && message.contains("archive export"),
             "{message}"
         );
     }
-    assert_eq!(home.json(&format!("wallet revoke {id} --key-file @key"))["state"], "revoked");
+    assert_eq!(
+        home.json(&format!("wallet cancel --revoke {id} --key-file @key"))["state"],
+        "revoked"
+    );
     let (told, message, _) = home.failure(&send("5"));
     assert_eq!((told, home.open_ids(), home.amounts()), (open("revoked"), vec![id], vec![4, 0]));
     assert!(message.contains("--again") && message.contains("restart.json"), "{message}");
@@ -517,7 +528,7 @@ fn mistakes_have_kinds_of_their_own() {
         (format!("wallet send --from nobody --to {to} --amount 1"), "unknown_key"),
         ("wallet balance nobody".into(), "unknown_key"),
         (format!("wallet receipt {}", "0".repeat(64)), "unknown_transaction"),
-        ("wallet forget --network-id 9".into(), "unknown_network"),
+        ("network forget 9".into(), "unknown_network"),
     ];
     for (line, kind) in cases {
         assert_eq!(home.fails(&line), failed(kind), "{line}");
@@ -545,7 +556,7 @@ fn command_line_takes_no_secret_and_refuses_bad_values() {
     let parse =
         |line: &str| Program::try_parse_from(["smt-node"].into_iter().chain(line.split(' ')));
     for bad in [
-        "wallet import --key 00",
+        "wallet recover --key 00",
         "wallet new --passphrase secret",
         "wallet send --from a --key-file b --to a --amount 1",
         "wallet send --from a --to a --amount -1",
@@ -557,6 +568,9 @@ fn command_line_takes_no_secret_and_refuses_bad_values() {
         "wallet sign --seq 0 --to a",
         "wallet sign --seq 0 --cancel a --amount 1",
         "wallet sign --seq 0 --to a --amount 1 --id a --no-id",
+        "wallet recover --key-file a --phrase-file b",
+        "wallet balance --viewing-key a",
+        "wallet history --private --limit 1",
         "wallet receipt 00",
         "wallet recover abandon about",
         "wallet recover --account 2147483648",

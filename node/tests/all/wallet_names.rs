@@ -158,16 +158,16 @@ fn names_choose_the_network_and_the_first_is_the_default() {
     user.done("network use two");
     user.done("wallet submit signed");
     user.done(&format!("wallet receipt {} --out receipt", signed["id"].as_str().unwrap()));
-    user.done("receipt verify receipt");
-    user.fails("receipt verify receipt --network one", "receipt_refused", "");
+    user.done("verify receipt");
+    user.fails("verify receipt --network one", "receipt_refused", "");
     user.fails(
-        &format!("receipt verify receipt --network one --genesis-hash {other_hash}"),
+        &format!("verify receipt --network one --genesis-hash {other_hash}"),
         "other_genesis",
         "network one has",
     );
 
     assert_eq!(user.done("network remove two")["default"], "local");
-    user.fails("receipt verify receipt", "no_genesis", "--network");
+    user.fails("verify receipt", "no_genesis", "--network");
     for command in
         ["wallet balance", "object show table", "light fetch --out proof", "light verify key"]
     {
@@ -197,7 +197,7 @@ fn endpoint_with_another_genesis_is_never_used() {
         "other_genesis",
         &hash,
     );
-    assert_eq!(user.done("network list")["networks"], json!([]));
+    assert_eq!(user.done("network")["networks"], json!([]));
 
     user.done(&format!("network add one {other_url} --genesis genesis --genesis-hash {hash}"));
     for command in

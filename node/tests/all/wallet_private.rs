@@ -47,7 +47,7 @@ fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
     let mut network = Network::of(&home, |node| home.listed(node));
     let net = network.net();
     let [of_pool, of_alice, of_carol] = [0, 1, 2].map(|index| ShardAddress::new(1, index).unwrap());
-    let pool = User::new(net.at(node(of_carol, 1)).client.url()).get("pool show", "pool");
+    let pool = User::new(net.at(node(of_carol, 1)).client.url()).get("pool", "pool");
     assert!(of_pool.contains(&Address::parse(&pool).unwrap().1));
 
     let proxy = Proxy::before(net.at(node(of_alice, 0)));
@@ -115,7 +115,7 @@ fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
     bob.url = net.at(killed).client.url().to_owned();
     bob.done(&format!("unshield KEY --to {} --amount all", carol.text().0));
     net.at(node(of_carol, 0)).expect_account(&carol, AMOUNT, 0);
-    assert_eq!(bob.get("pool show", "shielded"), (DEPOSIT - AMOUNT).to_string());
+    assert_eq!(bob.get("pool", "shielded"), (DEPOSIT - AMOUNT).to_string());
 }
 
 /// Runs a command, and kills it while it waits for the answer to `method`.
@@ -210,7 +210,7 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let proxy = dev.proxy();
     let behind_proxy = |key| dev.user_behind(&proxy, key);
     let (alice, bob) = (behind_proxy(0), dev.user(1));
-    bob.done("pool show");
+    bob.done("pool");
     alice.done("shield KEY --amount 1000");
     // The wallet's last two proofs are replayed below. If a cut fell between them, the wallet would
     // notice that first.
@@ -255,7 +255,7 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
         "smt_getObjectProof",
         move |request, pass_on| if is_of_head(request) { old_head.clone() } else { pass_on() },
     );
-    behind_proxy(0).fails("private balance KEY --timeout 1", 3, "stale_state");
+    behind_proxy(0).fails("balance --private KEY --timeout 1", 3, "stale_state");
 
     // It shows the state before the payment, or alters the log.
     proxy.lie("smt_getObjectProof", move |request, _| {
@@ -271,7 +271,7 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let reads =
         || proxy.seen().iter().filter(|(request, _)| request["method"] == "smt_readObject").count();
     let before = reads();
-    alice.fails("private balance KEY --timeout 1", 3, "not_shown");
+    alice.fails("balance --private KEY --timeout 1", 3, "not_shown");
     assert!(reads() > before);
     let alter = |change: fn(&mut Vec<Entry>)| {
         proxy.lie("smt_readObject", move |_, pass_on| {
@@ -285,9 +285,9 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
         });
     };
     alter(|entries| drop(entries.pop()));
-    behind_proxy(0).fails("private balance KEY --timeout 1", 3, "incomplete_log");
+    behind_proxy(0).fails("balance --private KEY --timeout 1", 3, "incomplete_log");
     alter(|entries| entries[1] = entries[0].clone());
-    behind_proxy(0).fails("private balance KEY", 1, "false_log");
+    behind_proxy(0).fails("balance --private KEY", 1, "false_log");
     behind_proxy(0).fails(&send(100), 3, "false_log");
 
     // A full pool refuses all but exits. The exit takes the notes of the payment that is stuck.
@@ -303,15 +303,15 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     fill_pool();
     let exit = format!("unshield KEY --to {} --amount all", dev.account(2));
     assert_eq!(alice.get(&exit, "amount"), "900");
-    assert_eq!(alice.done("private finish KEY")["payments"][0]["outcome"], "void");
-    assert_eq!(alice.done("private finish KEY")["payments"], json!([]));
+    assert_eq!(alice.done("open --finish KEY")["payments"][0]["outcome"], "void");
+    assert_eq!(alice.done("open --finish KEY")["payments"], json!([]));
     assert_eq!((alice.balance(), bob.balance()), (0, 100));
 
     // Money that arrives while a withdrawal of everything is open is not part of it.
     let bob = behind_proxy(1);
     kill_at(&proxy, &bob, &exit, SUBMIT, true);
     bob.done("shield KEY --amount 5000");
-    assert_eq!(bob.done("private finish KEY")["payments"][0]["amount"], "100");
+    assert_eq!(bob.done("open --finish KEY")["payments"][0]["amount"], "100");
     assert_eq!(bob.balance(), 5000);
 
     // If it had a third note left, it now needs room for change. In a full pool, a new exit
@@ -360,7 +360,7 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     let _turn = turn();
     let dev = Dev::start(&["--public-limits"]);
     let (alice, laptop, bob) = (dev.user(0), dev.user(0), dev.user(1));
-    let [pool, same] = at_once([&alice, &bob], "pool show");
+    let [pool, same] = at_once([&alice, &bob], "pool");
     assert_eq!(pool["pool"], same["pool"]);
     let number = |value: &Value| value.as_str().unwrap().parse::<u64>().unwrap();
     let [storage, gas] = ["storage_fee", "gas_fee"].map(|name| number(&pool[name]));
@@ -422,13 +422,13 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
         transfer + fee
     );
 
-    alice.done("private viewing-key KEY --out view");
+    alice.done("viewing-key KEY --out view");
     let auditor = User::with_seed(&bob.url, &alice.read("view"));
     assert_eq!(
-        auditor.get("private balance --viewing-key key", "balance"),
-        auditor.get("pool show", "shielded")
+        auditor.get("balance --private --viewing-key key", "balance"),
+        auditor.get("pool", "shielded")
     );
-    let history = auditor.done("private history --viewing-key key");
+    let history = auditor.done("history --private --viewing-key key");
     let kinds: Vec<_> =
         history["entries"].as_array().unwrap().iter().map(|entry| &entry["kind"]).collect();
     assert_eq!(
@@ -466,7 +466,7 @@ fn wallets_with_different_notes_send_the_same_requests_when_they_read() {
     bob.done(&format!("send KEY --to {} --amount 20", alice.address()));
     assert_eq!(carol.balance(), 0);
 
-    for line in ["private balance KEY", "private history KEY"] {
+    for line in ["balance --private KEY", "history --private KEY"] {
         let [first, second, third] = [&alice, &bob, &carol].map(|user| {
             let before = proxy.seen().len();
             user.done(line);
@@ -494,8 +494,8 @@ fn the_phrase_opens_the_private_balance_and_the_public_key_does_not() {
     let public = *Phrase::parse(&phrase).unwrap().key(0).as_bytes();
     let (with_file, importer) = (User::with_seed(&url, &hex::encode(public)), User::new(&url));
     importer.write("key", &hex::encode(public));
-    assert_eq!(importer.get("import --key-file key KEY", "address"), account);
-    for line in ["private address KEY", "private balance KEY", "shield KEY --amount 5", &exit] {
+    assert_eq!(importer.get("recover --key-file key KEY", "address"), account);
+    for line in ["private-address KEY", "balance --private KEY", "shield KEY --amount 5", &exit] {
         with_file.fails(line, 2, "no_private_key");
         importer.fails(line, 1, "no_private_key");
     }
@@ -530,7 +530,7 @@ fn wrong_payees_are_refused_and_creating_the_pool_again_changes_nothing() {
     );
 
     let address = bob.address();
-    let elsewhere = bob.get("private address KEY --kind test", "address");
+    let elsewhere = bob.get("private-address KEY --kind test", "address");
     alice.fails(&format!("send KEY --to {elsewhere} --amount 1"), 1, "bad_address");
     alice.fails(&format!("send KEY --to {address}q --amount 1"), 1, "bad_address");
     alice.fails(&format!("unshield KEY --to {address} --amount 1"), 1, "bad_address");

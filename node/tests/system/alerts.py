@@ -36,9 +36,9 @@ class Watched(Net):
     def __init__(self, stack, replicas):
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.replicas = replicas
-        faucet = re.search(
-            r"smttest1\w+", launcher.smt("faucet", "new", "--out", folder / "faucet.key")
-        )[0]
+        faucet = re.search(r"smttest1\w+", launcher.smt("faucet", "--new", folder / "faucet.key"))[
+            0
+        ]
         super().__init__(
             folder,
             3,
@@ -181,14 +181,14 @@ def cause_faults(net):
         lambda: min(net.metric(seat, "smt_first_epoch") for seat in net.seats) > 0,
     )
     net.start_faucet(2_000_000, "--archive", "archive")
-    net.smt("budgets", "approve", "--fuel-per-second", 50_000_000, "--state", "2-1", "--confirm")
+    net.smt("seat", "approve", "--fuel-per-second", 50_000_000, "--state", "2-1", "--confirm")
     net.expect("a slow disk", SmtDiskSlow="0-0")
     net.expect("a wrong clock", SmtClockWrong="1-0", SmtNodeNotReady="1-0")
     net.expect("a disk that is nearly full", SmtDiskLow="2-0")
     net.expect("a faucet with too little money", SmtFaucetLow="follower")
     net.expect("an archive that nobody can fill", SmtArchiveGap="follower")
     net.expect("an approval", SmtChangeApproved="2-2")
-    net.smt("budgets", "withdraw", "--state", "2-1")
+    net.smt("seat", "withdraw", "--budgets", "--state", "2-1")
     for seat in ("0-0", "1-0", "2-0"):
         net.restart(seat)
     net.stop("follower")

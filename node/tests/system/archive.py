@@ -386,7 +386,7 @@ def outlast_faults(folder, options):
         lambda: (
             "done"
             in launcher.attempt(
-                launcher.program(), "seat", "status", "--state", folder / "1-2"
+                launcher.program(), "status", "--seats", "--state", folder / "1-2"
             ).stdout
         ),
         0.5,
@@ -522,9 +522,7 @@ def audit(net, load, chance, balances, indexed):
     )
     for row in chance.sample(payments, 20) + chance.sample(operations, 10):
         net.smt("archive", "receipt", "all", row["id"], "--epoch", row["epoch"], "--out", row["id"])
-        proven = json.loads(
-            net.smt("receipt", "verify", row["id"], "--genesis", "all/genesis.bin", "--json")
-        )
+        proven = json.loads(net.smt("verify", row["id"], "--genesis", "all/genesis.bin", "--json"))
         assert proven["id"] == row["id"]
         # A payment has the time of its cut, whereas an operation has run before that.
         recorded = proven.get("recorded_at") or proven["recorded_before"]
@@ -536,8 +534,8 @@ def audit(net, load, chance, balances, indexed):
     check_statements_and_pruning(net, postings, sums)
 
 
-def refuses(net, reason, *words):
-    done = launcher.attempt(launcher.program(), "archive", *words, env=net.env, cwd=net.folder)
+def refuses(net, reason, *words, command="archive"):
+    done = launcher.attempt(launcher.program(), command, *words, env=net.env, cwd=net.folder)
     check(
         done.returncode == 1 and reason in done.stdout + done.stderr,
         f"{words[0]} fails with: {reason}",
@@ -564,13 +562,11 @@ def check_statement_scope_and_csv(net, name, statement, own):
     other = next(
         key.address(PREFIX) for key in net.keys if key.address(PREFIX) != statement["account"]
     )
-    refuses(net, "not of --account", "verify-statement", name, "--account", other)
+    refuses(net, "not of --account", name, "--account", other, command="verify")
     for flag in ("--from", "--to"):
         for moment in (own[0]["time"], "2999-01-01"):
-            refuses(net, f"does not match {flag}", "verify-statement", name, flag, moment)
-    first, *rows, last = csv.DictReader(
-        net.smt("archive", "verify-statement", name, "--csv").splitlines()
-    )
+            refuses(net, f"does not match {flag}", name, flag, moment, command="verify")
+    first, *rows, last = csv.DictReader(net.smt("verify", name, "--csv").splitlines())
     assert rows == [
         {key: value or "" for key, value in line.items()} for line in statement["lines"]
     ]
@@ -627,7 +623,7 @@ def check_statements_and_pruning(net, postings, sums):
     def statement(name):
         net.smt("archive", "statement", "all", address, "--from", begin, "--to", end, "--out", name)
         scope = ("--account", address, "--from", begin, "--to", end)
-        return json.loads(net.smt("archive", "verify-statement", name, *scope, "--json"))
+        return json.loads(net.smt("verify", name, *scope, "--json"))
 
     first, within = statement("first"), [row for row in own if begin <= row["time"] < end]
     check_statement_scope_and_csv(net, "first", first, own)

@@ -192,7 +192,7 @@ def network_of_value(folder, owner, key):
 def pool_key(folder):
     """Holds the ceremony for a pool; the name of the proving key's file."""
     circuit, phase1 = folder / "transfer-16.r1cs", quick_first_phase(folder, 14)
-    smt("circuit", circuit, "--circuits", VECTORS, "--name", "transfer-16")
+    smt("export", circuit, "--circuits", VECTORS, "--name", "transfer-16")
     say("holding the pool's ceremony")
     return Path(
         smt("import", hold(folder, circuit, phase1), "--circuits", folder, "--name", "transfer-16")[
@@ -213,7 +213,7 @@ def pays_in_private(folder, key):
         assert pool["key"] == "ceremony", pool
         amount = int(pool["least_deposit"])
         wallet(alice, f"shield --amount {10 * amount}")
-        wallet(alice, f"send --to {wallet(bob, 'private address')['address']} --amount {amount}")
+        wallet(alice, f"send --to {wallet(bob, 'private-address')['address']} --amount {amount}")
         paid = wallet(bob, "unshield --to own --amount all")
         assert int(paid["amount"]) + int(paid["fee"]) == amount, paid
     say("a pool of value with that key has taken a deposit, a private payment and a withdrawal")

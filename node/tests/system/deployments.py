@@ -112,7 +112,7 @@ def ip_of(container):
 
 def new_key(file):
     """Creates an unencrypted key, and returns its address."""
-    return re.search(r"smttest1\w+", smt("faucet", "new", "--out", file))[0]
+    return re.search(r"smttest1\w+", smt("faucet", "--new", file))[0]
 
 
 class Payer(threading.Thread):

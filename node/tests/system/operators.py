@@ -43,7 +43,7 @@ class Booked(Net):
                 "genesis", "operator", f"op{seat}", "--address", f"{HOST}:{self.ports[seat][1]}"
             )
             self.smt("init", "--first-start", "--state", seat)
-        faucet = re.search(r"smttest1\w+", self.smt("faucet", "new", "--out", "faucet.key"))[0]
+        faucet = re.search(r"smttest1\w+", self.smt("faucet", "--new", "faucet.key"))[0]
         lines = [
             'name = "a"',
             'kind = "test"',
@@ -105,7 +105,7 @@ def log_and_health(net):
             and done.stdout
         ),
     )
-    seats = net.smt("seat", "status", "--state", "0")
+    seats = net.smt("status", "--seats", "--state", "0")
     check(
         "1 of 3 sign" in status
         and seats.count("silent for") == 2
@@ -172,8 +172,8 @@ def moves(net):
         net.start(seat, "--listen", f"/ip4/{HOST}/tcp/{port}")
     until("they meet", lambda: net.metric("1", "smt_committee_reachable") == 3)
     until(
-        "`peers` has the new address",
-        lambda: f"tcp/{net.other_spare}/" in net.smt("peers", "--state", "1"),
+        "`status --peers` has the new address",
+        lambda: f"tcp/{net.other_spare}/" in net.smt("status", "--peers", "--state", "1"),
     )
     check(True, "two replicas that have moved find each other")
 
@@ -209,7 +209,7 @@ def owners(net):
 
 def settings(net):
     def show(*flags, **variables):
-        return launcher.smt("config", "show", *flags, env=launcher.environment(**variables))
+        return launcher.smt("config", *flags, env=launcher.environment(**variables))
 
     for value in ("12GiB", "512 MiB", "1000"):
         (file := net.folder / "node.toml").write_text(f'retain_bytes = "{value}"')

@@ -174,7 +174,7 @@ class Machine:
         if seed:
             self.shell("umask 077; echo correct horse battery staple >pass")
             self.shell(
-                f"echo {seed} | smt-node wallet import --name alice --key-file - {self.payer}"
+                f"echo {seed} | smt-node wallet recover --name alice --key-file - {self.payer}"
             )
         self.pay(250, "final", 60)
         published = self.shell(
@@ -207,7 +207,7 @@ def contents(options):
         f"cd {machine.prefix}; ls {' '.join(INSTALLED)}; source share/bash-completion/completions/smt-node; complete -p smt-node"
     )
     for name in CIRCUITS:
-        machine.shell(f"smt-node zk circuit unpacked --name {name}; rm unpacked")
+        machine.shell(f"smt-node zk export unpacked.r1cs --name {name}; rm unpacked.r1cs")
     return version(machine, options)
 
 
@@ -298,7 +298,7 @@ def mixed(options):
     machine.unpack("aarch64", "/opt")
     machine.shell("umask 077; echo another passphrase >pass")
     seeds = ["11" * 32, "22" * 32]
-    importing = "smt-node wallet import --wallet-dir founder --key-file - --passphrase-file pass"
+    importing = "smt-node wallet recover --wallet-dir founder --key-file - --passphrase-file pass"
     payer, machine.payee = (
         machine.shell(f"echo {seed} | {importing} --name k{seed[0]} | grep -o 'smtdev1\\w*'")
         for seed in seeds

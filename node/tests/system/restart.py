@@ -154,9 +154,9 @@ class Aurora:
     def found(self, accounts="", shards=3, replicas=3):
         page = resized(FOUNDING, shards, replicas)
         self.operators = [self.ada, self.bob, self.eve, self.joe][:replicas]
-        self.faucet = re.search(r"smttest1\w+", self.ada.run(command(page, "smt-node faucet new")))[
-            0
-        ]
+        self.faucet = re.search(
+            r"smttest1\w+", self.ada.run(command(page, "smt-node faucet --new"))
+        )[0]
         self.describe(page, accounts)
         self.build(page)
         self.start(page, shards)
@@ -573,7 +573,7 @@ def disks(stack, _):
     def verify(each, id):
         (net.user.home / "old.receipt").write_bytes(bytes.fromhex(each.receipts[id]))
         return net.user.attempt(
-            f"rm -f new.receipt; receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"
+            f"rm -f new.receipt; receipt=old.receipt; {command(RESTART, 'smt-node verify')}"
         )
 
     for each in payers:
@@ -706,7 +706,7 @@ def statement(net, archive, address):
     """Makes an account's statement since the founding, and returns what an auditor verifies."""
     flags = f"--genesis-hash {net.hash} --from 2020-01-01"
     net.ada.run(f"smt-node archive statement {archive} {address} {flags} --out {address}")
-    return net.ada.json(f"smt-node archive verify-statement {address} --account {address} {flags}")
+    return net.ada.json(f"smt-node verify {address} --account {address} {flags}")
 
 
 def changes_in_each_language(net, address, after, count):
@@ -982,16 +982,16 @@ def planned(stack, _):
     (net.user.home / "old.receipt").write_bytes(first.receipt)
     with Connection([net.url], genesis=net.hash) as connection, contextlib.suppress(SmtError):
         check(not connection.verify_receipt(first.receipt), "the old keys prove nothing")
-    net.user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}")
+    net.user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node verify')}")
     for operator in net.operators:
         operator.kill()
-    verified = net.user.json("smt-node receipt verify new.receipt")
+    verified = net.user.json("smt-node verify new.receipt")
     check(verified["id"] == first.id, "an exchanged receipt verifies offline")
 
 
 def growth(stack, options):
     net = Aurora(stack)
-    net.ada.run("smt-node wallet pool make-key --out .")
+    net.ada.run("smt-node zk setup --pool --circuits .")
     net.more = f'pool_key = "{next(net.ada.home.glob("transfer-*.key")).name}"\n'
     net.found()
     user, programs = net.user, launcher.program().parent.parent / "programs"
@@ -1019,7 +1019,7 @@ def growth(stack, options):
         f"smt-node wallet pool create {net.ada.home}/transfer-*.key --from alice --yes --rpc {net.urls['0'][0]}"
     )
     user.run("smt-node wallet shield --from alice --amount 100000")
-    private = user.json("smt-node wallet private balance alice")["balance"]
+    private = user.json("smt-node wallet balance --private alice")["balance"]
     gold, silver = (
         publish("token.wasm Gold 1000000", "0"),
         publish("token.wasm Silver 1000000", "1"),
@@ -1082,11 +1082,11 @@ def growth(stack, options):
     until("the refund arrives", lambda: net.account(alice)[0] > before, pause=0.5)
     check(refund > 0, "the gas is released through the faucet's endpoint")
     check(
-        user.json("smt-node wallet private balance alice")["balance"] == private,
+        user.json("smt-node wallet balance --private alice")["balance"] == private,
         "a private balance is unchanged",
     )
     user.run(
-        f"smt-node wallet send --from alice --to $(smt-node wallet private address bob) --amount 50000"
+        f"smt-node wallet send --from alice --to $(smt-node wallet private-address bob) --amount 50000"
     )
     user.run("smt-node wallet unshield --from bob --to bob --amount 1000")
     check(True, "an old note pays in private, and its money leaves the pool")
@@ -1101,8 +1101,7 @@ def growth(stack, options):
         "a new object gets a new address",
     )
     check(
-        "proven it anew"
-        in user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node receipt verify')}"),
+        "proven it anew" in user.run(f"receipt=old.receipt; {command(RESTART, 'smt-node verify')}"),
         "an old receipt verifies",
     )
     if net.has_proofs:

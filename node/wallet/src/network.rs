@@ -161,7 +161,7 @@ pub enum NetworkError {
 fn advice(network: NetworkId, is_development: bool) -> String {
     if is_development {
         format!(
-            "If the old network no longer exists, run: smt-node wallet forget --network-id \
+            "If the old network no longer exists, run: smt-node network forget \
              {network}"
         )
     } else {

@@ -1,7 +1,7 @@
 //! Keeps the receipts of the wallet's payments, because nodes delete old ones.
 //!
 //! Each is a file `receipts/<payer>-<seq>-<request id>-<hash>` in its network's directory, so its
-//! name is enough to find it. `smt-node receipt verify` reads such a file as it is.
+//! name is enough to find it. `smt-node verify` reads such a file as it is.
 
 use crate::network::Network;
 use smt_base::durable;

@@ -214,7 +214,8 @@ impl<'a> Sender<'a> {
 #[must_use]
 pub fn failed(request: Request, failure: Failure) -> Failure {
     let id = request.id;
-    let advice = advice(&failure, &format!("wallet cancel {id}"), &format!("wallet revoke {id}"));
+    let advice =
+        advice(&failure, &format!("wallet cancel {id}"), &format!("wallet cancel --revoke {id}"));
     request.failed(failure, &advice)
 }
 

@@ -7,7 +7,7 @@ The database needs a table `orders (payee, amount, id, receipt)`, with payee and
 You can kill this program at any moment, and run it again.
 
 No endpoint can make it pay twice. But it does not verify receipts, so it believes an endpoint that
-calls an order paid. To check one, save its bytes and run `smt-node receipt verify`.
+calls an order paid. To check one, save its bytes and run `smt-node verify`.
 """
 
 import http.client

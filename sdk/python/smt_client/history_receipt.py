@@ -29,7 +29,7 @@ _RECORDED = b"\x02"
 #: The first byte of a record, for a credit and for a signed payment.
 _CREDIT, _SIGNED = 0, 2
 #: Why a receipt with the signatures of an earlier network is refused.
-UNANCHORED = "it is from before a restart. `smt-node receipt verify` exchanges it for a valid one"
+UNANCHORED = "it is from before a restart. `smt-node verify` exchanges it for a valid one"
 
 
 def verify(

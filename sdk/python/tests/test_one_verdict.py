@@ -1,4 +1,4 @@
-"""One receipt, one verdict: this library and `smt-node receipt verify` agree on damaged receipts.
+"""One receipt, one verdict: this library and `smt-node verify` agree on damaged receipts.
 
 Otherwise an endpoint could give an application a receipt that is worthless as evidence.
 """
@@ -29,7 +29,7 @@ class OneVerdict(unittest.TestCase):
     def verdicts(self, receipt):
         """Returns whether the command accepts a receipt, and whether the library does."""
         (self.folder / "receipt").write_bytes(receipt)
-        command = [launcher.program(), "receipt", "verify", "receipt", "--genesis", "genesis"]
+        command = [launcher.program(), "verify", "receipt", "--genesis", "genesis"]
         done = launcher.attempt(*command, cwd=self.folder, env=self.env)
         try:
             Network("", (self.folder / "genesis").read_bytes()).verify_receipt(receipt)

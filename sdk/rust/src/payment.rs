@@ -34,7 +34,7 @@ pub struct Payment {
     pub network: u32,
     /// An upper bound on the epoch whose cut contains the payment.
     pub epoch: u64,
-    /// The receipt that proves the fields above. `smt-node receipt verify` can check it too.
+    /// The receipt that proves the fields above. `smt-node verify` can check it too.
     pub receipt: Vec<u8>,
     /// The object's answer in CBOR. It is set on a payment that an object is known to have
     /// accepted, and on the object's reply to such a payment.

@@ -34,7 +34,7 @@ const SIGNED = 2;
 
 /** Why a receipt with the signatures of an earlier network is refused. */
 export const UNANCHORED =
-  "it is from before a restart. `smt-node receipt verify` exchanges it for a valid one";
+  "it is from before a restart. `smt-node verify` exchanges it for a valid one";
 
 export const isHistoryReceipt = (receipt: Uint8Array): boolean =>
   equalBytes(receipt.subarray(0, MARK.length), MARK);

@@ -272,7 +272,7 @@ export class Wallet {
 
   /**
    * Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt`
-   * or `smt-node receipt verify`.
+   * or `smt-node verify`.
    */
   async receipt(id: string, options?: WaitOptions): Promise<string> {
     if (!isHex(id) || id.length !== 64)

@@ -66,7 +66,7 @@ test("payments", { skip }, async () => {
   );
   for (const receipt of [paid[0]!.receipt!, await ann.receipt(paid[0]!.id)]) {
     assert.ok(receipt.includes(paid[0]!.bytes));
-    const flags = ["receipt", "verify", "-", "--genesis", "out/genesis.bin"];
+    const flags = ["verify", "-", "--genesis", "out/genesis.bin"];
     assert.match(
       commandSync(flags, { input: Buffer.from(receipt, "hex") }),
       /^verified: .* paid 1 to /,

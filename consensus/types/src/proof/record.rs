@@ -184,7 +184,7 @@ pub enum HistoryReceiptError {
     /// The receipt is from before a restart, and does not lead to a last header.
     #[error(
         "it is from before a restart of the network, and the old keys prove nothing any more. \
-         `smt-node receipt verify` exchanges it for one that does"
+         `smt-node verify` exchanges it for one that does"
     )]
     Unanchored,
     /// The record is not in the header's history.

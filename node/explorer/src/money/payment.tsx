@@ -239,7 +239,7 @@ function Checks({
       )}
       {receipt && (
         <p class="quiet">
-          <code>smt-node receipt verify</code> checks the downloaded receipt without any node.
+          <code>smt-node verify</code> checks the downloaded receipt without any node.
         </p>
       )}
     </Card>

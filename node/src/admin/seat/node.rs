@@ -103,7 +103,7 @@ impl OwnNode {
             || format!("{} is written, but the node does not show it", file.display()),
         )?;
         Ok(format!(
-            "Approved until epoch {lapses}, about a day. `smt-node seat status` shows how far the \
+            "Approved until epoch {lapses}, about a day. `smt-node status --seats` shows how far the \
              change is."
         ))
     }
@@ -142,7 +142,7 @@ impl OwnNode {
         };
         let shard = self.wait(|shard| shard.is_decided(name) || !may_still_count(shard)).context(
             "the approval is deleted, but a report that names it may still count; see `smt-node \
-             seat status`",
+             status --seats`",
         )?;
         ensure!(
             !shard.is_decided(name),

@@ -17,9 +17,9 @@ use smt_types::address::Hrp;
 use smt_types::{Budgets, PublicKey, Reconfiguration, Rules, SeatChange};
 use std::time::Duration;
 
-pub(super) struct Shard {
-    pub(super) info: NodeInfo,
-    pub(super) seats: Seats,
+pub(crate) struct Shard {
+    pub(crate) info: NodeInfo,
+    pub(crate) seats: Seats,
 }
 
 fn fingerprint_of(key: Hex32) -> Fingerprint {
@@ -48,19 +48,19 @@ pub(in crate::admin) fn signing(seat: &Seat) -> String {
     }
 }
 
-pub(super) fn is_named(change: &Change, name: Name) -> bool {
+pub(crate) fn is_named(change: &Change, name: Name) -> bool {
     name_of(change) == Some(name)
 }
 
 impl Shard {
-    pub(super) fn ask(client: &Client) -> anyhow::Result<Shard> {
+    pub(crate) fn ask(client: &Client) -> anyhow::Result<Shard> {
         Ok(Shard {
             info: client.call::<GetNodeInfo>(&Empty {})?,
             seats: client.call::<GetSeats>(&Empty {})?,
         })
     }
 
-    pub(super) fn is_development(&self) -> bool {
+    pub(crate) fn is_development(&self) -> bool {
         self.info.address_prefix == Hrp::Dev.as_str()
     }
 
@@ -69,15 +69,15 @@ impl Shard {
     }
 
     /// Returns the node's own seat, or `None` if the node is a follower.
-    pub(super) fn own(&self) -> Option<&Seat> {
+    pub(crate) fn own(&self) -> Option<&Seat> {
         self.seat(self.info.replica)
     }
 
-    pub(super) fn approval(&self, name: Name) -> Option<&OwnApproval> {
+    pub(crate) fn approval(&self, name: Name) -> Option<&OwnApproval> {
         self.seats.approvals.iter().find(|approval| is_named(&approval.change, name))
     }
 
-    pub(super) fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
+    pub(crate) fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
         let silent_ms = self.seat(replica).and_then(|seat| seat.silent_ms);
         silent_ms.is_some_and(|silent_ms| {
             silent_ms.0 <= epochs.saturating_mul(self.info.epoch_ms.into())
@@ -85,7 +85,7 @@ impl Shard {
     }
 
     /// Returns whether a change has been announced or has already taken effect.
-    pub(super) fn is_decided(&self, name: Name) -> bool {
+    pub(crate) fn is_decided(&self, name: Name) -> bool {
         let is_made = match name {
             Name::Seat(key) => self.seats.seats.iter().any(|seat| fingerprint_of(seat.key) == key),
             Name::Rules(rules) => rules.0 <= self.seats.rules,
@@ -105,7 +105,7 @@ impl Shard {
     }
 
     /// Returns the change that a request asks for, or an error if this node cannot approve it.
-    pub(super) fn check_request(&self, request: &Request) -> anyhow::Result<SeatChange> {
+    pub(crate) fn check_request(&self, request: &Request) -> anyhow::Result<SeatChange> {
         let (node, own) = (request.node, &self.info);
         let (key, fingerprint) = (Hex32(*request.keys.ed25519.as_bytes()), request.fingerprint());
         let (wanted, genesis) = (Hex32::from(request.genesis_hash), own.genesis_hash);
@@ -139,7 +139,7 @@ impl Shard {
         Ok(SeatChange { seat: node.replica, old, new: request.keys.clone() })
     }
 
-    pub(super) fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
+    pub(crate) fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
         let Seats { rules, rules_known, .. } = self.seats;
         ensure!(
             new.0 > rules,
@@ -157,12 +157,11 @@ impl Shard {
 
     /// Returns the current budgets with the given rates of fuel and bytes per second, and with the
     /// next sequence number. Returns `None` if the shard already has these rates.
-    pub(super) fn next_budgets(
+    pub(crate) fn next_budgets(
         &self,
         fuel: Option<u64>,
         bytes: Option<u64>,
     ) -> anyhow::Result<Option<Budgets>> {
-        ensure!(fuel.or(bytes).is_some(), "name --fuel-per-second, --bytes-per-second or both");
         let old = Budgets::from(self.seats.budgets);
         let (fuel_per_second, bytes_per_second) =
             (fuel.unwrap_or(old.fuel_per_second), bytes.unwrap_or(old.bytes_per_second));
@@ -175,7 +174,7 @@ impl Shard {
     }
 
     /// Returns the text of a dry run, which describes the shard and what `change` would do.
-    pub(super) fn preview(&self, change: &Reconfiguration) -> String {
+    pub(crate) fn preview(&self, change: &Reconfiguration) -> String {
         let effect = match change {
             Reconfiguration::Seat(change) => {
                 let (seat, old) = (self.seat_label(change.seat.0), Fingerprint::from(&change.old));
@@ -214,7 +213,7 @@ impl Shard {
         )
     }
 
-    pub(super) fn status(&self) -> String {
+    pub(crate) fn status(&self) -> String {
         let Seats { seats, approvals, candidates, announced, since, .. } = &self.seats;
         let approved = seats
             .iter()
@@ -282,7 +281,7 @@ impl Shard {
     /// Describes the progress of a change: which approvals are missing, how far the candidate has
     /// caught up, and when this operator's approval expires. `replaced` is the seat that gets new
     /// keys, if any.
-    pub(super) fn progress(&self, name: Name, replaced: Option<u8>) -> String {
+    pub(crate) fn progress(&self, name: Name, replaced: Option<u8>) -> String {
         let title = replaced.map_or(name.to_string(), |replica| {
             format!("{name} for seat {}", self.seat_label(replica))
         });

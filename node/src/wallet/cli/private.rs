@@ -7,6 +7,7 @@ use super::{Payer, Prefix, Sum, What, parse_sum};
 use clap::{Args, Subcommand};
 use smt_wallet::ids::Once;
 use smt_wallet::keystore::KeyName;
+use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
 
 /// When to stop waiting.
@@ -20,7 +21,11 @@ pub struct Timeout {
 
 impl Timeout {
     /// The timeout that applies without `--timeout`.
-    pub(crate) const USUAL: Timeout = Timeout { seconds: 30 };
+    const USUAL: Timeout = Timeout { seconds: 30 };
+
+    pub(crate) fn or_usual(seconds: Option<u32>) -> Timeout {
+        seconds.map_or(Timeout::USUAL, |seconds| Timeout { seconds })
+    }
 }
 
 /// Flags of `wallet shield`.
@@ -69,85 +74,74 @@ pub struct Unshield {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Owner {
-    /// Name of the key; the same as --from
-    #[arg(conflicts_with_all = ["from", "key_file"])]
+    /// Name of the key [default: the wallet's only key]
     pub name: Option<KeyName>,
-    /// The flags that choose the key if it is not given by position.
+    /// Where the passphrase comes from.
     #[command(flatten)]
-    pub key: Payer,
+    pub passphrase: PassphraseSource,
 }
 
-/// The commands of `wallet private`.
-#[derive(Debug, Subcommand)]
-pub enum Account {
-    /// Show the address at which a key receives private payments
-    Address {
-        /// The key.
-        #[command(flatten)]
-        owner: Owner,
-        /// The prefix of the address.
-        #[command(flatten)]
-        prefix: Prefix,
-    },
-    /// Show a private balance
-    Balance(View),
-    /// List private payments, newest first
-    History(View),
-    /// Continue the private payments whose outcome was never shown, unless they have expired.
-    /// Repeating it is safe
-    Finish {
-        /// The key.
-        #[command(flatten)]
-        owner: Owner,
-        /// When to stop waiting.
-        #[command(flatten)]
-        timeout: Timeout,
-    },
-    /// Write an account's viewing key, which can read all its past and future private payments but
-    /// cannot spend
-    ViewingKey {
-        /// The key.
-        #[command(flatten)]
-        owner: Owner,
-        /// The new file
-        #[arg(long, value_name = "FILE")]
-        out: PathBuf,
-        /// The prefix of the viewing key.
-        #[command(flatten)]
-        prefix: Prefix,
-    },
-}
-
-/// Whose private account to read.
+/// Flags of `wallet private-address`.
 #[derive(Debug, Args)]
-pub struct View {
+pub struct ShowAddress {
     /// The key.
     #[command(flatten)]
     pub owner: Owner,
-    /// Read the account of the viewing key in this file. The file must be readable only by you. -
-    /// for standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "from", "key_file"])]
-    pub viewing_key: Option<PathBuf>,
-    /// When to stop waiting.
+    /// The prefix of the address.
     #[command(flatten)]
-    pub timeout: Timeout,
+    pub prefix: Prefix,
+}
+
+/// Flags of `wallet viewing-key`.
+#[derive(Debug, Args)]
+pub struct WriteViewingKey {
+    /// The key.
+    #[command(flatten)]
+    pub owner: Owner,
+    /// The new file
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+    /// The prefix of the viewing key.
+    #[command(flatten)]
+    pub prefix: Prefix,
+}
+
+/// The flags with which `wallet balance` and `wallet history` read a private account.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub struct View {
+    /// Read a key's private account instead. Needs its passphrase, or --viewing-key
+    #[arg(long)]
+    pub private: bool,
+    /// Read the private account of the viewing key in this file. The file must be readable only by
+    /// you. - for standard input
+    #[arg(long, value_name = "FILE", requires = "private")]
+    pub viewing_key: Option<PathBuf>,
+    /// Longest time to wait for each step of --private, in seconds [default: 30]
+    #[arg(long, value_name = "SECONDS", requires = "private")]
+    pub timeout: Option<u32>,
+    /// Where the passphrase comes from.
+    #[command(flatten)]
+    pub passphrase: PassphraseSource,
+}
+
+/// Flags of `wallet pool`.
+#[derive(Debug, Args)]
+pub struct Pool {
+    /// Longest time to wait for each step, in seconds [default: 30]
+    #[arg(long, value_name = "SECONDS", global = true)]
+    pub timeout: Option<u32>,
+    /// What to do before the pool is shown.
+    #[command(subcommand)]
+    pub action: Option<PoolAction>,
 }
 
 /// The commands of `wallet pool`.
 #[derive(Debug, Subcommand)]
-pub enum Pool {
-    /// Show the terms and the size of the network's pool
-    Show(Timeout),
+pub enum PoolAction {
     /// Create the pool that the network's genesis names, and store its proving key there. Anybody
     /// can do that, and repeating it is safe
     Create(CreatePool),
-    /// Make a proving key for the genesis of a test network, without a ceremony. The pool's users
-    /// have to trust you
-    MakeKey {
-        /// Folder for the key's file
-        #[arg(long, value_name = "FOLDER", default_value = ".")]
-        out: PathBuf,
-    },
 }
 
 /// Flags of `wallet pool create`.
@@ -162,7 +156,4 @@ pub struct CreatePool {
     /// The key that signs and pays.
     #[command(flatten)]
     pub payer: Payer,
-    /// When to stop waiting.
-    #[command(flatten)]
-    pub timeout: Timeout,
 }

@@ -1,5 +1,5 @@
 //! The commands for request ids: `wallet new-id` makes one, `wallet open` lists those without an
-//! answer, and `wallet cancel` and `wallet revoke` keep one from paying.
+//! answer, and `wallet cancel` keeps one from paying.
 //!
 //! Cancelling does not close an [open id](smt_wallet::ids). A script may still be repeating the
 //! payment's command, and would then pay under a new id. That command closes the id once it has
@@ -7,7 +7,7 @@
 
 use super::outcome::{announce_fee, ended};
 use super::{Context, account_or_only_key, payer_seed};
-use crate::wallet::cli::{End, Open};
+use crate::wallet::cli::{Cancel, Open};
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, lines};
 use smt_client::State;
@@ -55,7 +55,7 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
         }
         text.extend(private.iter().map(|(line, _)| line.clone()));
         text.push(
-            "`smt-node wallet private finish` sends those whose deadline has not passed, and \
+            "`smt-node wallet open --finish` sends those whose deadline has not passed, and \
              shows which ones were paid"
                 .to_owned(),
         );
@@ -65,8 +65,8 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     Ok(Report::new(human, json!({ "requests": requests, "private": private })))
 }
 
-/// Runs `wallet cancel` or `wallet revoke`.
-pub(super) fn end(context: &Context, flags: &End, intent: Intent) -> Result<Report, Failure> {
+pub(super) fn cancel(context: &Context, flags: &Cancel) -> Result<Report, Failure> {
+    let intent = if flags.revoke { Intent::Revoke } else { Intent::Cancel };
     let id = ids::parse(&flags.id)?;
     let end = || {
         let network = context.network(None)?;

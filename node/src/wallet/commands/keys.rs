@@ -1,8 +1,7 @@
-//! The subcommands of `smt-node wallet` that manage keys: `new`, `phrase`, `recover`, `import` and
-//! `list`.
+//! The subcommands of `smt-node wallet` that manage keys: `new`, `phrase`, `recover` and `list`.
 
 use super::{Context, NO_KEYS, hrp, only_key};
-use crate::wallet::cli::{Import, List, New, Recover, ShowPhrase};
+use crate::wallet::cli::{List, New, Recover, ShowPhrase};
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
@@ -100,6 +99,9 @@ fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Fail
 /// Runs `wallet recover`: derives a key from the user's recovery phrase, and stores the key
 /// encrypted. The phrase itself is not stored.
 pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Failure> {
+    if let Some(file) = &flags.key_file {
+        return import(context, flags, file.as_deref());
+    }
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
     let seeds = Phrase::parse(&read_words(flags.phrase_file.as_deref())?)?.seeds(flags.account);
@@ -134,10 +136,10 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
     ))
 }
 
-pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failure> {
+fn import(context: &Context, flags: &Recover, file: Option<&Path>) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
-    let seed = match &flags.key_file {
+    let seed = match file {
         Some(path) => read_seed(path)?,
         None => prompt_seed()?,
     };

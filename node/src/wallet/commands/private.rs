@@ -4,23 +4,25 @@
 use super::{
     Context, bad_address, check_prefix, network_of, offline_keyring, only_key, payee_of, silence,
 };
-use crate::wallet::cli::private::{Account, Owner, Pool, Shield, Timeout, Unshield, View};
-use crate::wallet::cli::{Payer, Send, Wait, What};
+use crate::wallet::cli::private::{
+    Owner, Pool, PoolAction, Shield, ShowAddress, Timeout, Unshield, View, WriteViewingKey,
+};
+use crate::wallet::cli::{Balance, History, Open, Payer, Send, Wait, What};
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, quietly, say};
-use smt_pool::{PrivateAddress, Prover, SpendingKey, ViewingKey};
+use smt_pool::{PrivateAddress, SpendingKey, ViewingKey};
 use smt_private::{BuyGas, NetworkPool, Node, Request, report};
+use smt_types::Address;
 use smt_wallet::ids::Once;
 use smt_wallet::keyring::Keyring;
-use smt_wallet::keystore::KeyName;
 use smt_wallet::network::Network;
-use smt_wallet::secret::{Seeds, read_words};
+use smt_wallet::secret::{PassphraseSource, Seeds, read_words};
 use std::time::Duration;
 
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
-    let seeds = seeds(&context.keyring(node.network()), None, &flags.payer)?;
+    let seeds = seeds(&context.keyring(node.network()), &flags.payer)?;
     let pool = existing_pool(context, &node)?;
     smt_private::shield(&node, &pool, &seeds, flags.amount.amount(), &flags.once)
 }
@@ -33,7 +35,7 @@ pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Repor
             "a private payment does not take --wait proven",
         ));
     }
-    let timeout = flags.until.timeout.map_or(Timeout::USUAL, |seconds| Timeout { seconds });
+    let timeout = Timeout::or_usual(flags.until.timeout);
     let node = node_of(context, network_of(context, flags)?, timeout)?;
     let (found, payee) = PrivateAddress::parse(&what.to)
         .map_err(|error| bad_address(format!("not a private address: {error}")))?;
@@ -73,54 +75,64 @@ fn pay(
     request: Request,
     once: &Once,
 ) -> Result<Report, Failure> {
-    let seeds = seeds(&context.keyring(node.network()), None, payer)?;
+    let seeds = seeds(&context.keyring(node.network()), payer)?;
     let pool = existing_pool(context, node)?;
     smt_private::Payer::new(node, &pool, &seeds)?.with_gas(buy_gas).pay(request, once)
 }
 
-pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
-    match action {
-        Account::Address { owner, prefix } => {
-            let keyring = offline_keyring(context, prefix)?;
-            let address = viewing_key(&owner.seeds(&keyring)?).address().to_bech32(keyring.hrp);
-            Ok(Report::new(address.clone(), json!({ "address": address })))
-        }
-        Account::Balance(flags) => {
-            let (node, key, seeds) = viewer(context, flags)?;
-            report::balance(&node, &existing_pool(context, &node)?, &key, seeds.as_ref())
-        }
-        Account::History(flags) => {
-            let (node, key, _) = viewer(context, flags)?;
-            report::history(&node, &existing_pool(context, &node)?, &key)
-        }
-        Account::Finish { owner, timeout } => {
-            let node = node(context, *timeout)?;
-            let seeds = owner.seeds(&context.keyring(node.network()))?;
-            smt_private::Payer::new(&node, &existing_pool(context, &node)?, &seeds)?.finish()
-        }
-        Account::ViewingKey { owner, out, prefix } => {
-            let keyring = offline_keyring(context, prefix)?;
-            let key = viewing_key(&owner.seeds(&keyring)?).to_bech32(keyring.hrp);
-            durable::create(out, key.as_bytes()).map_err(|error| Failure::file(out, &error))?;
-            let file = out.display().to_string();
-            let human = format!(
-                "the viewing key is in {file}, unencrypted. It shows all past and future private \
-                 payments of this key"
-            );
-            Ok(Report::new(human, json!({ "file": file })))
-        }
+pub(super) fn address(context: &Context, flags: &ShowAddress) -> Result<Report, Failure> {
+    let keyring = offline_keyring(context, &flags.prefix)?;
+    let address = viewing_key(&flags.owner.seeds(&keyring)?).address().to_bech32(keyring.hrp);
+    Ok(Report::new(address.clone(), json!({ "address": address })))
+}
+
+pub(super) fn write_viewing_key(
+    context: &Context,
+    WriteViewingKey { owner, out, prefix }: &WriteViewingKey,
+) -> Result<Report, Failure> {
+    let keyring = offline_keyring(context, prefix)?;
+    let key = viewing_key(&owner.seeds(&keyring)?).to_bech32(keyring.hrp);
+    durable::create(out, key.as_bytes()).map_err(|error| Failure::file(out, &error))?;
+    let file = out.display().to_string();
+    let human = format!(
+        "the viewing key is in {file}, unencrypted. It shows all past and future private payments \
+         of this key"
+    );
+    Ok(Report::new(human, json!({ "file": file })))
+}
+
+pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
+    if flags.accounts.len() > 1 {
+        return Err(Failure::text(Exit::Usage, "usage", "--private takes the name of one key"));
     }
+    let (node, key, seeds) = viewer(context, flags.accounts.first(), &flags.view)?;
+    report::balance(&node, &existing_pool(context, &node)?, &key, seeds.as_ref())
+}
+
+pub(super) fn history(context: &Context, flags: &History) -> Result<Report, Failure> {
+    let (node, key, _) = viewer(context, flags.account.as_ref(), &flags.view)?;
+    report::history(&node, &existing_pool(context, &node)?, &key)
+}
+
+pub(super) fn finish(context: &Context, flags: &Open) -> Result<Report, Failure> {
+    let owner = Owner::named(flags.account.as_ref(), &flags.passphrase)?;
+    let node = node(context, Timeout::or_usual(flags.timeout))?;
+    let seeds = owner.seeds(&context.keyring(node.network()))?;
+    smt_private::Payer::new(&node, &existing_pool(context, &node)?, &seeds)?.finish()
 }
 
 /// Returns what is needed to read a private account: the node, the viewing key, and the owner's
 /// secrets. The secrets are `None` if the user gave a viewing key.
-fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<Seeds>), Failure> {
-    let node = node(context, flags.timeout)?;
+fn viewer(
+    context: &Context,
+    name: Option<&String>,
+    flags: &View,
+) -> Result<(Node, ViewingKey, Option<Seeds>), Failure> {
+    let owner = Owner::named(name, &flags.passphrase)?;
+    let node = node(context, Timeout::or_usual(flags.timeout))?;
     let Some(path) = &flags.viewing_key else {
-        return flags
-            .owner
-            .seeds(&context.keyring(node.network()))
-            .map(|seeds| (node, viewing_key(&seeds), Some(seeds)));
+        let seeds = owner.seeds(&context.keyring(node.network()))?;
+        return Ok((node, viewing_key(&seeds), Some(seeds)));
     };
     let bad =
         |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
@@ -128,28 +140,14 @@ fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<S
     check_prefix(found, node.network().hrp(), "the viewing key").map(|()| (node, key, None))
 }
 
-pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> {
-    match action {
-        Pool::Show(timeout) => node(context, *timeout)
-            .and_then(|node| report::pool(&node, &existing_pool(context, &node)?)),
-        Pool::Create(flags) => {
-            let node = node(context, flags.timeout)?;
-            let pool = NetworkPool::of(&node)?;
-            (context.objects.create_pool)(&context.choice, &node, &pool, Some(flags))?;
-            report::pool(&node, &pool)
-        }
-        Pool::MakeKey { out } => {
-            // `solo` generates a key without a setup ceremony, and writes it into the folder `out`.
-            // The second element of its result is the file's path.
-            let made = Prover::solo(out)
-                .map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error));
-            let file = made?.1.display().to_string();
-            let human = format!(
-                "the proving key is in {file}; name it as `pool_key` in the network's description"
-            );
-            Ok(Report::new(human, json!({ "file": file })))
-        }
-    }
+pub(super) fn pool(context: &Context, flags: &Pool) -> Result<Report, Failure> {
+    let node = node(context, Timeout::or_usual(flags.timeout))?;
+    let Some(PoolAction::Create(flags)) = &flags.action else {
+        return report::pool(&node, &existing_pool(context, &node)?);
+    };
+    let pool = NetworkPool::of(&node)?;
+    (context.objects.create_pool)(&context.choice, &node, &pool, Some(flags))?;
+    report::pool(&node, &pool)
 }
 
 /// Returns the network's shielded pool, after checking that its object has been created. A missing
@@ -184,23 +182,35 @@ fn node_of(context: &Context, network: Network, timeout: Timeout) -> Result<Node
 }
 
 impl Owner {
+    /// Takes the key's name from an argument that can be an address in the command's public form.
+    fn named(name: Option<&String>, passphrase: &PassphraseSource) -> Result<Owner, Failure> {
+        let text = "a private account is named by its key, and not by an address";
+        if name.is_some_and(|name| Address::parse(name).is_ok() || PrivateAddress::has_prefix(name))
+        {
+            return Err(Failure::text(Exit::Usage, "usage", text));
+        }
+        Ok(Owner {
+            name: name.map(|name| name.parse()).transpose()?,
+            passphrase: passphrase.clone(),
+        })
+    }
+
+    /// Obtains the passphrase, and decrypts both secrets of the named key or the wallet's only one.
     fn seeds(&self, keyring: &Keyring) -> Result<Seeds, Failure> {
-        seeds(keyring, self.name.as_ref(), &self.key)
+        match &self.name {
+            Some(name) => keyring.unlock_both(name, &self.passphrase),
+            None => keyring.unlock_both(&only_key(&keyring.wallet_dir)?.name, &self.passphrase),
+        }
     }
 }
 
-/// Obtains the passphrase and decrypts both secrets of a key in the wallet. Uses the key called
-/// `name`, or else the key given with `--from`, or else the wallet's only key.
-fn seeds(keyring: &Keyring, name: Option<&KeyName>, payer: &Payer) -> Result<Seeds, Failure> {
+fn seeds(keyring: &Keyring, payer: &Payer) -> Result<Seeds, Failure> {
     if payer.key_file.is_some() {
         let text = "a key file can pay only in public; private money needs a key from `wallet \
                     new` or `wallet recover` (--from NAME)";
         return Err(Failure::text(Exit::Usage, "no_private_key", text));
     }
-    match name.or(payer.from.as_ref()) {
-        Some(name) => keyring.unlock_both(name, &payer.passphrase),
-        None => keyring.unlock_both(&only_key(&keyring.wallet_dir)?.name, &payer.passphrase),
-    }
+    Owner { name: payer.from.clone(), passphrase: payer.passphrase.clone() }.seeds(keyring)
 }
 
 fn viewing_key(seeds: &Seeds) -> ViewingKey {

@@ -1,12 +1,12 @@
-//! The commands `wallet receipt` and `receipt verify`, which fetch and verify receipts, and `wallet
-//! genesis` and `wallet forget`, which fetch or set aside a network's genesis.
+//! The commands `wallet receipt` and `verify`, which fetch and verify receipts, and `wallet
+//! genesis`, which fetches a network's genesis.
 //!
 //! A payment's ordinary receipt proves that the payment is final. A [`HistoryReceipt`] proves that
 //! a payment, a credit or an operation is part of a shard's history.
 
 use super::restarted;
 use super::{Context, account_of, cbor_text, memo_text, read_input, write_out};
-use crate::wallet::cli::{FetchGenesis, FetchReceipt, Forget, VerifyReceipt};
+use crate::wallet::cli::{FetchGenesis, FetchReceipt, VerifyReceipt};
 use serde_json::{Value, json};
 use smt_api::methods::{GetHistoryReceipt, GetReceipt};
 use smt_api::schema::{ById, RecordQuery, Stage};
@@ -17,7 +17,7 @@ use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::payment::Intent;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, RanOperation, Record};
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
-use smt_types::{Address, Amount, Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
+use smt_types::{Address, Amount, Canonical, Digest, Genesis, PaymentId, ShardAddress};
 use smt_wallet::IntoFailure;
 use smt_wallet::network::{self, Network};
 use smt_wallet::receipts;
@@ -132,24 +132,14 @@ fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Fa
     }
 }
 
-/// Runs `receipt verify`: verifies a receipt file offline, against a genesis from a file or from
+/// Verifies a receipt file offline, against a genesis from a file or from
 /// the wallet. A receipt from before a restart is first exchanged at a node.
 ///
 /// # Errors
 /// [`Failure`] with the reason.
 pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES.max(MAX_HISTORY_RECEIPT_BYTES))?;
-    let network = match (&flags.genesis, flags.genesis_hash) {
-        (Some(path), wanted) => {
-            let (genesis, hash) =
-                network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
-            smt_client::Network::trusted(genesis, hash)
-        }
-        (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(
-            hash,
-            "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
-        )?),
-    };
+    let network = trusted_network(flags)?;
     let exchanged = restarted::exchange(&bytes, &network, flags)?;
     let mut report = verify_on(&network, exchanged.as_ref().unwrap_or(&bytes))?;
     if exchanged.is_some() {
@@ -160,6 +150,21 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
         }
     }
     write_out(flags.out.as_deref(), &exchanged.unwrap_or(bytes), report)
+}
+
+/// Returns the network that the flags of `verify` name.
+pub(crate) fn trusted_network(flags: &VerifyReceipt) -> Result<smt_client::Network, Failure> {
+    Ok(match (&flags.genesis, flags.genesis_hash) {
+        (Some(path), wanted) => {
+            let (genesis, hash) =
+                network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
+            smt_client::Network::trusted(genesis, hash)
+        }
+        (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(
+            hash,
+            "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
+        )?),
+    })
 }
 
 fn verify_on(network: &smt_client::Network, bytes: &[u8]) -> Result<Report, Failure> {
@@ -385,18 +390,4 @@ pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report,
         }),
     );
     write_out(flags.out.as_deref(), &bytes, report)
-}
-
-/// Runs `wallet forget`: moves the wallet's genesis and receipts for a network to another
-/// directory, so that the wallet accepts a new network with the same number.
-pub(super) fn forget(context: &Context, flags: &Forget) -> Result<Report, Failure> {
-    let away = Network::forget(&context.dir, NetworkId(flags.network_id))?;
-    let away = away.display().to_string();
-    Ok(Report::new(
-        format!(
-            "the wallet has forgotten network {}; its data was moved to {away}",
-            flags.network_id
-        ),
-        json!({ "network": flags.network_id, "moved_to": away }),
-    ))
 }

@@ -98,7 +98,7 @@ pub(super) fn one_balance(
                 "known": false
             });
             return Ok((
-                format!("{label}  0  (no public payment yet; see also `wallet private balance`)"),
+                format!("{label}  0  (no public payment yet; see also `wallet balance --private`)"),
                 value,
             ));
         }

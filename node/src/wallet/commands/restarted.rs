@@ -1,4 +1,4 @@
-//! Exchanges a receipt from before a network's restart, for `smt-node receipt verify`.
+//! Exchanges a receipt from before a network's restart, for `smt-node verify`.
 //!
 //! The old network's signatures prove nothing any more, and the restart may have lost what they
 //! have signed. So the old receipt only names a record. A node then proves the same record with a

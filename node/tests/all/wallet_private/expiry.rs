@@ -14,9 +14,9 @@ use std::time::{Duration, UNIX_EPOCH};
 /// More than the lifetime of a wallet's transfer.
 const JUMP: Duration = Duration::from_secs(200);
 
-/// The amounts of the open payments that `private balance` and `wallet open` show.
+/// The amounts of the open payments that `balance --private` and `wallet open` show.
 fn shown(user: &User) -> [Value; 2] {
-    [("private balance KEY", "open"), ("open KEY", "private")].map(|(line, field)| {
+    [("balance --private KEY", "open"), ("open KEY", "private")].map(|(line, field)| {
         user.done(line)[field]
             .as_array()
             .unwrap()
@@ -33,7 +33,7 @@ fn a_failed_payment_is_shown_until_the_next_one_supersedes_it() {
     let dev = Dev::start(&[]);
     let proxy = dev.proxy();
     let (alice, bob, carol) = (dev.user_behind(&proxy, 0), dev.user(1), dev.user(2));
-    bob.done("pool show");
+    bob.done("pool");
     alice.done("shield KEY --amount 1000");
     proxy.lie(SUBMIT, |_, _| refusal("bad_proof"));
     let printed =
@@ -41,7 +41,7 @@ fn a_failed_payment_is_shown_until_the_next_one_supersedes_it() {
     assert!(printed.contains("to drop it, wait until"), "{printed}");
     proxy.be_honest();
     assert_eq!((shown(&alice), alice.balance()), ([json!(["600"]), json!(["600"])], 1000));
-    alice.sees("private balance KEY", "not deducted yet: a private payment of 600");
+    alice.sees("balance --private KEY", "not deducted yet: a private payment of 600");
     alice.sees("open KEY", "a private payment of 600");
     proxy.lie(SUBMIT, |_, _| refusal("superseded"));
     alice.fails(&format!("send KEY --to {} --amount 600", bob.address()), 3, "outcome_unknown");
@@ -63,7 +63,7 @@ fn a_failed_payment_is_shown_until_the_next_one_supersedes_it() {
 
     // `wallet open` asks no node, so it lists the payment until a command has shown its outcome.
     assert_eq!(shown(&alice), [json!([]), json!(["600"])]);
-    assert_eq!(alice.done("private finish KEY")["payments"][0]["outcome"], "void");
+    assert_eq!(alice.done("open --finish KEY")["payments"][0]["outcome"], "void");
     assert_eq!(shown(&alice), [json!([]), json!([])]);
     assert_eq!([&alice, &bob, &carol].map(User::balance), [990, 0, 10]);
 }
@@ -80,7 +80,7 @@ fn an_expired_payment_never_runs_and_repeating_its_command_pays_once() {
     });
     let proxy = dev.proxy();
     let (alice, bob, carol) = (dev.user_behind(&proxy, 0), dev.user_behind(&proxy, 1), dev.user(2));
-    carol.done("pool show");
+    carol.done("pool");
     let send = format!("send KEY --to {} --amount 600", carol.address());
     let exit = format!("unshield KEY --to {} --amount all", dev.account(2));
     proxy.lie(SUBMIT, |_, _| refusal("bad_proof"));
@@ -100,7 +100,7 @@ fn an_expired_payment_never_runs_and_repeating_its_command_pays_once() {
     std::fs::write(&switch, "").unwrap();
     let endpoint = &Process::endpoints(&dev.line)[0];
     endpoint.wait_epoch(endpoint.snapshot(ShardAddress::ROOT, None).unwrap().epoch.0 + 3);
-    assert_eq!(alice.done("private finish KEY")["payments"][0]["outcome"], "void");
+    assert_eq!(alice.done("open --finish KEY")["payments"][0]["outcome"], "void");
     assert_eq!(shown(&alice), [json!([]), json!([])]);
     assert_eq!(shown(&bob), [json!([]), json!(["1000"])]);
 
@@ -122,10 +122,10 @@ fn an_expired_payment_never_runs_and_repeating_its_command_pays_once() {
     for (user, line, is_resumed) in [(&alice, &send, false), (&bob, &exit, true)] {
         let paid = user.done(line);
         assert_eq!((&paid["resumed"], &paid["transfers"]), (&json!(is_resumed), &json!(1)));
-        assert_eq!(user.done("private finish KEY")["payments"], json!([]));
+        assert_eq!(user.done("open --finish KEY")["payments"], json!([]));
     }
     assert_eq!([&alice, &bob, &carol].map(User::balance), [400, 0, 600]);
-    assert_eq!(carol.get("pool show", "shielded"), "1000");
+    assert_eq!(carol.get("pool", "shielded"), "1000");
 }
 
 /// Makes the endpoint pass on one more transfer, and refuse all later ones.
@@ -148,7 +148,7 @@ fn a_payment_that_ends_halfway_keeps_its_id_and_makes_no_transfer_after_its_dead
     });
     let proxy = dev.proxy();
     let (alice, bob, carol) = (dev.user_behind(&proxy, 0), dev.user_behind(&proxy, 1), dev.user(2));
-    carol.done("pool show");
+    carol.done("pool");
     for user in [&alice, &bob].repeat(3) {
         user.done("shield KEY --amount 1000");
     }
@@ -160,7 +160,7 @@ fn a_payment_that_ends_halfway_keeps_its_id_and_makes_no_transfer_after_its_dead
     bob.fails(&exit, 3, "bad_proof");
     proxy.be_honest();
     bob.done(&format!("send KEY --to {} --amount 10", carol.address()));
-    let ended = &bob.done("private finish KEY")["payments"][0];
+    let ended = &bob.done("open --finish KEY")["payments"][0];
     assert_eq!((&ended["outcome"], &ended["amount"]), (&json!("paid"), &json!("2000")));
     let repeated = bob.done(&exit);
     assert_eq!(
@@ -178,6 +178,6 @@ fn a_payment_that_ends_halfway_keeps_its_id_and_makes_no_transfer_after_its_dead
     std::fs::write(&switch, "").unwrap();
     let endpoint = &Process::endpoints(&dev.line)[0];
     endpoint.wait_epoch(endpoint.snapshot(ShardAddress::ROOT, None).unwrap().epoch.0 + 3);
-    assert_eq!(alice.done("private finish KEY")["payments"][0]["outcome"], "void");
+    assert_eq!(alice.done("open --finish KEY")["payments"][0]["outcome"], "void");
     assert_eq!([&alice, &carol].map(User::balance), [3000, 10]);
 }

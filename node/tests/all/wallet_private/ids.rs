@@ -12,7 +12,7 @@ fn a_deposit_repeats_on_another_device_after_the_fee_has_risen() {
     let _turn = turn();
     let dev = Dev::start(&["--public-limits"]);
     let (phone, laptop) = (dev.user(0), dev.user(0));
-    let least = |user: &User| user.get("pool show", "least_deposit").parse::<u64>().unwrap();
+    let least = |user: &User| user.get("pool", "least_deposit").parse::<u64>().unwrap();
     let (id, amount) = (new_id(), least(&phone));
     let shield = format!("shield KEY --amount {amount} --id {id} --timeout 120");
     let first = phone.done(&shield);
@@ -59,7 +59,7 @@ fn the_id_of_a_transfer_never_reaches_the_network() {
     let proxy = dev.proxy();
     let (phone, laptop, bob) =
         (dev.user_behind(&proxy, 0), dev.user_behind(&proxy, 0), dev.user(1));
-    bob.done("pool show");
+    bob.done("pool");
     phone.done("shield KEY --amount 1000");
     let id = new_id();
     let send = format!("send KEY --to {} --amount 100 --id {id}", bob.address());

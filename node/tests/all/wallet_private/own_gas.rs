@@ -33,7 +33,7 @@ fn a_funded_key_pays_for_an_exit_after_a_replica_has_burnt_the_gas_of_the_pool()
     let (proxy, key) = (Proxy::before(honest), load_account(SEED, ShardAddress::ROOT, 0));
     let alice = User::with_account(&proxy.url, &Key::from(key.clone()).export());
     alice.done("shield KEY --amount 100000000 --timeout 120");
-    let (mut rng, pool) = (Rng(1), alice.get("pool show", "pool"));
+    let (mut rng, pool) = (Rng(1), alice.get("pool", "pool"));
     let shop = Person::new(rng.key(), 0);
     let exit = format!("unshield KEY --to {} --amount all", shop.text());
 

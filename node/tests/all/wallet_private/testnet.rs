@@ -18,10 +18,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// `pool.key`. Also returns the faucet.
 fn found(home: &Home) -> (Network, Running) {
     let run = |line: &str| output(home.command(line).current_dir(&home.dir)).unwrap();
-    let made: Value =
-        serde_json::from_str(&run("wallet --json --wallet-dir founder pool make-key")).unwrap();
-    std::fs::rename(home.path(made["file"].as_str().unwrap()), home.path("pool.key")).unwrap();
-    let faucet = run("faucet new --out faucet.key");
+    let made: Value = serde_json::from_str(&run("zk setup --pool --circuits . --json")).unwrap();
+    std::fs::rename(home.path(made["proving_key"].as_str().unwrap()), home.path("pool.key"))
+        .unwrap();
+    let faucet = run("faucet --new faucet.key");
     let faucet = faucet.split_whitespace().find(|word| word.starts_with("smttest1")).unwrap();
     let build = home.describe("");
     let description = format!(
@@ -58,7 +58,7 @@ fn ask_faucet(user: &User, faucet: &Running) {
 /// Creates the pool with the money of two faucet payments, although the command is killed three
 /// times.
 fn create_pool(home: &Home, proxy: &Proxy, user: &User, faucet: &Running) {
-    user.fails("pool show", 3, "not_created");
+    user.fails("pool", 3, "not_created");
     user.write("other.key", "something else");
     user.fails("pool create other.key KEY --yes", 1, "other_key");
 
@@ -143,7 +143,7 @@ fn phrase_and_genesis_hash_restore_the_private_balance_and_pay_a_shop() {
     let (id, fee) =
         (paid["ids"][0].as_str().unwrap(), paid["fee"].as_str().unwrap().parse::<u64>().unwrap());
     assert_eq!(alice.balance(), shielded - 250 - fee);
-    assert_eq!(alice.done("private history KEY")["entries"][0]["id"], id);
+    assert_eq!(alice.done("history --private KEY")["entries"][0]["id"], id);
     let till = Connection::builder([network.running[&node(of_shop, 0)].rpc.as_str()]);
     let till = till.genesis_hex(&hash.to_string()).build().unwrap();
     let sale = till.incoming(shop.parse().unwrap(), None).next_within(LONG).unwrap().unwrap();

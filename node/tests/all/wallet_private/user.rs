@@ -113,11 +113,11 @@ impl User {
     }
 
     pub fn address(&self) -> String {
-        self.get("private address KEY", "address")
+        self.get("private-address KEY", "address")
     }
 
     #[track_caller]
     pub fn balance(&self) -> u64 {
-        self.get("private balance KEY", "balance").parse().unwrap()
+        self.get("balance --private KEY", "balance").parse().unwrap()
     }
 }

@@ -92,9 +92,18 @@ def cut_off(net, check):
     }
     printed = net.folder / "watch.log"
     with start(
-        "object", "--rpc", urls[LONELY], "watch", "table", "get", "colour", log=printed, env=net.env
+        "object",
+        "--rpc",
+        urls[LONELY],
+        "call",
+        "--watch",
+        "table",
+        "get",
+        "colour",
+        log=printed,
+        env=net.env,
     ):
-        until("`object watch` prints the first value", lambda: "red" in printed.read_text())
+        until("`object call --watch` prints the first value", lambda: "red" in printed.read_text())
         net.separate(LONELY, *OTHERS)
         put("green")
         until(
@@ -103,7 +112,7 @@ def cut_off(net, check):
             0.2,
         )
         until(
-            "`object watch` says that the replica is behind",
+            "`object call --watch` says that the replica is behind",
             lambda: "is behind" in printed.read_text(),
         )
     check_refusals("a replica that is cut off")

@@ -229,7 +229,7 @@ class Faults:
         rules = net.replicas[0].insist("smt_getSeats")["rules_known"]
         for shard in net.shards:
             for node in shard[: plan.QUORUM]:
-                node.admin(f"rules approve {rules} --confirm")
+                node.admin(f"seat approve --rules {rules} --confirm")
         for node in net.replicas:
             until(
                 f"node {node.name} follows rules {rules}",

@@ -57,7 +57,7 @@ class Testnet:
             operator.install(self.options.previous or self.program)
             operator.env |= plan.settings(self.options.seconds)
         ada, *_, joe = self.operators
-        self._faucet = find(r"^address +(\w+)", ada.run(book_command(FOUNDING, "faucet new")))
+        self._faucet = find(r"^address +(\w+)", ada.run(book_command(FOUNDING, "faucet --new")))
         if self.options.keys:
             self._reuse_proof_keys(self.options.keys)
         else:

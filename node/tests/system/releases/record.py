@@ -68,7 +68,7 @@ class Recording:
             home.run(f"genesis operator {name} --address {home.host}:{port}")
             home.configure(f"aurora-{name}", "aurora", port, keys=f"keys/{name}-1.key")
             home.run(f"init --first-start --state state/aurora-{name}")
-        faucet = re.search(r"smttest1\w+", home.run("faucet new --out faucet.key"))[0]
+        faucet = re.search(r"smttest1\w+", home.run("faucet --new faucet.key"))[0]
         home.configure("aurora-faucet", "aurora", 19510, faucet_key="faucet.key")
         # Making a key takes minutes, so this one is from the genesis of another test.
         other = json.loads((ROOT / "node/explorer/test/own-key.json").read_text())[
@@ -126,7 +126,7 @@ class Recording:
             home.run(f"seat approve next.request --state state/{name} --yes")
 
         def is_done():
-            assert "done: seat" in (status := home.run("seat status --state state/0-2")), status
+            assert "done: seat" in (status := home.run("status --seats --state state/0-2")), status
 
         eventually(is_done)
         home.configure("0-2", "net", 19404, keys="next.key")
@@ -153,11 +153,11 @@ class Recording:
         home = self.home
         home.run("wallet pool create --yes --key-file owner.key")
         home.run("wallet shield --from alice --amount 1000")
-        self.facts["private"] = home.run("wallet private address --from bob").strip()
+        self.facts["private"] = home.run("wallet private-address bob").strip()
         self.facts["private_id"] = id = home.ask("wallet new-id")["request_id"]
         home.run(f"wallet send --from alice --to {self.facts['private']} --amount 250 --id {id}")
-        home.run("wallet private viewing-key --from bob --out bob.view")
-        self.note("wallet private history --viewing-key bob.view")
+        home.run("wallet viewing-key bob --out bob.view")
+        self.note("wallet history --private --viewing-key bob.view")
 
     def pay(self):
         home, facts = self.home, self.facts
@@ -171,7 +171,7 @@ class Recording:
             _, facts["payments"][language] = clients.use(home, facts, language, id)
         home.run(f"wallet send --key-file owner.key --to {facts['bob']} --amount 1 --wait credited")
         home.run(f"wallet sign --from bob --to {facts['alice']} --amount 5 --seq 0 --out signed")
-        self.note("receipt verify receipt")
+        self.note("verify receipt")
 
     def prove(self):
         home, facts = self.home, self.facts
@@ -202,12 +202,12 @@ class Recording:
             home.stop(f"{shard}-0")
         home.kill_all()
         home.run(
-            "snapshot export snapshot --genesis net/genesis.bin --state state/0-0 --keys net/keys/0-0.key"
+            "db export snapshot --genesis net/genesis.bin --state state/0-0 --keys net/keys/0-0.key"
         )
         pinned = f"--genesis-hash {self.facts['genesis']}"
         home.run(f"archive statement archive {self.facts['alice']} --out statement {pinned}")
         home.run(f"archive receipt archive {self.facts['payment']} --out history-receipt {pinned}")
-        self.note(f"archive verify-statement statement {pinned}", "receipt verify history-receipt")
+        self.note(f"verify statement {pinned}", "verify history-receipt")
         home.write("facts.json", json.dumps(self.facts, indent=1))
 
     STEPS = [

@@ -100,7 +100,7 @@ class Release:
             self.home.run(
                 f"wallet send --from alice --to {self.facts['private']} --amount {amount} --id {id} --timeout 100"
             )
-        self.assertEqual(self.home.ask("wallet private balance --from bob")["balance"], "280")
+        self.assertEqual(self.home.ask("wallet balance --private bob")["balance"], "280")
 
     def test_object_continues_its_table_and_index(self):
         self.call(self.facts["jobs"], "add 5 6 0")
@@ -136,7 +136,7 @@ class Release:
 
     def test_snapshot_starts_a_follower(self):
         self.home.run(
-            "snapshot import snapshot --genesis net/genesis.bin --state state/follower --follow 0"
+            "db import snapshot --genesis net/genesis.bin --state state/follower --follow 0"
         )
         self.home.run("db check --state state/follower --genesis net/genesis.bin")
         self.home.configure("follower", "net", 19430, follow="0")
@@ -161,7 +161,7 @@ class Release:
     def test_seats_keep_their_votes(self):
         self.home.run("seat approve spare.request --state state/0-0")
         for shard in range(3):
-            status = f"seat status --state state/{shard}-0"
+            status = f"status --seats --state state/{shard}-0"
             eventually(
                 lambda: self.assertEqual(
                     len(re.findall(r"(?m)^ *seat .* votes", self.home.run(status))), 3
@@ -193,12 +193,12 @@ class Release:
             (
                 "snapshot",
                 (rb"\d+", b"99"),
-                "snapshot import snapshot --genesis net/genesis.bin --state unused --follow 0",
+                "db import snapshot --genesis net/genesis.bin --state unused --follow 0",
             ),
             (
                 "statement",
                 (rb"\d+", b"99"),
-                f"archive verify-statement statement --genesis-hash {self.facts['genesis']}",
+                f"verify statement --genesis-hash {self.facts['genesis']}",
             ),
             ("account.proof", (b".", bytes([99])), "light verify account.proof"),
             ("net/network.toml", toml, run),
@@ -208,11 +208,11 @@ class Release:
             ("spare.request", toml, "seat approve spare.request --state state/0-0"),
             ("wallet/**/alice.json", numbered, "wallet list"),
             ("wallet/networks/*/pin.json", numbered, "wallet balance"),
-            ("wallet/networks.json", numbered, "network list"),
+            ("wallet/networks.json", numbered, "network"),
             ("net/genesis.bin", LATER_LABEL, "genesis show net"),
-            ("net/genesis.bin", LATER_LABEL, "receipt verify receipt --genesis net/genesis.bin"),
-            ("receipt", LATER_LABEL, "receipt verify receipt"),
-            ("history-receipt", LATER_LABEL, "receipt verify history-receipt"),
+            ("net/genesis.bin", LATER_LABEL, "verify receipt --genesis net/genesis.bin"),
+            ("receipt", LATER_LABEL, "verify receipt"),
+            ("history-receipt", LATER_LABEL, "verify history-receipt"),
         ]:
             with self.subTest(pattern), self.changed(pattern, *change):
                 self.assertRaisesRegex(Failed, "version 99.*newer release", self.home.run, line)
@@ -220,7 +220,7 @@ class Release:
     def test_damaged_files_are_not_taken_for_newer_ones(self):
         for file, line in [
             ("net/genesis.bin", "genesis show net"),
-            ("receipt", "receipt verify receipt"),
+            ("receipt", "verify receipt"),
         ]:
             with self.subTest(file), self.changed(file, rb"\Z", b"novel"):
                 with self.assertRaisesRegex(Failed, "not a canonical encoding") as caught:

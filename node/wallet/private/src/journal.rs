@@ -123,8 +123,7 @@ impl Payment {
 /// `id_mismatch`.
 pub fn check_public(network: &Network, seed: &Seed, id: RequestId) -> Result<(), Failure> {
     let file = id_file(&dir_of(&journals_dir(network), &address_of(seed)), seed, id);
-    let other =
-        "a payment from the private balance, which `smt-node wallet private finish` settles";
+    let other = "a payment from the private balance, which `smt-node wallet open --finish` settles";
     if file.exists() { Err(id_mismatch(other)) } else { Ok(()) }
 }
 
@@ -252,7 +251,8 @@ impl Journal {
         let plain = bytes
             .split_first_chunk::<NONCE_BYTES>()
             .and_then(|(nonce, sealed)| self.cipher().decrypt(&XNonce::from(*nonce), sealed).ok());
-        let advice = "see in `smt-node wallet private history` what was paid, then remove the file";
+        let advice =
+            "see in `smt-node wallet history --private` what was paid, then remove the file";
         plain
             .and_then(|plain| T::from_bytes(&plain, plain.len()).ok())
             .map(Some)

@@ -183,7 +183,7 @@ impl<'a> Payer<'a> {
                 );
                 failure.message.extend(report::expiry(payment).map(|time| {
                     format!(
-                        "\nto drop it, wait until {time}; `smt-node wallet private finish` then \
+                        "\nto drop it, wait until {time}; `smt-node wallet open --finish` then \
                          shows whether it was paid in time"
                     )
                 }));

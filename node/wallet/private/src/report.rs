@@ -287,7 +287,7 @@ pub(crate) fn paid(
     Report::new(human, json)
 }
 
-/// Reports the outcomes of the open payments, for `smt-node wallet private finish`. Payments that
+/// Reports the outcomes of the open payments, for `smt-node wallet open --finish`. Payments that
 /// are paid or have failed for good are closed in the journal once the report is printed. If any
 /// outcome is still unknown, the report is returned as the error `outcome_unknown`.
 pub(crate) fn finished(
