@@ -1,15 +1,12 @@
 //! `smt-node faucet`: creates the key of a test network's faucet, the account that gives out free
 //! test money.
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use clap::Args;
-use smt_base::durable;
 use smt_base::output;
+use smt_daemon::run::faucet::{create_key, read_key};
 use smt_types::address::Hrp;
-use smt_types::crypto::SecretKey;
-use smt_wallet::secret::{Seed, read_seed};
-use std::path::{Path, PathBuf};
-use zeroize::Zeroizing;
+use std::path::PathBuf;
 
 /// Make the key of a test network's faucet, or show its address.
 ///
@@ -36,20 +33,4 @@ impl FaucetCommand {
         let address = key.public().address().to_bech32(Hrp::Test);
         output::print(&format!("address {address}")).context("writing to standard output")
     }
-}
-
-fn create_key(file: &Path) -> anyhow::Result<SecretKey> {
-    ensure!(!file.exists(), "{} already exists and is not overwritten", file.display());
-    let seed = Seed::generate()?;
-    let text = Zeroizing::new(hex::encode(seed.as_bytes()));
-    durable::create(file, text.as_bytes())
-        .with_context(|| format!("cannot write {}", file.display()))?;
-    Ok(SecretKey::from_seed(*seed.as_bytes()))
-}
-
-/// Reads a faucet's key: 64 hex digits in a file that only its owner can read.
-pub(crate) fn read_key(file: &Path) -> anyhow::Result<SecretKey> {
-    let seed = read_seed(file)
-        .with_context(|| format!("cannot use {} as the faucet's key", file.display()))?;
-    Ok(SecretKey::from_seed(*seed.as_bytes()))
 }

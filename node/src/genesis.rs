@@ -6,15 +6,14 @@ mod development;
 mod export;
 mod operator;
 mod restart;
-mod successor;
 pub(crate) mod words;
 
 pub use restart::RestartCommand;
 
-use crate::run::replica_files::network_from;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use smt_base::durable;
+use smt_daemon::run::replica_files::network_from;
 use smt_genesis::{GENESIS_FILE, NETWORK_FILE};
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

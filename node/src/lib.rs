@@ -1,4 +1,5 @@
-//! The commands of `smt-node`. The crates beside this one do the work; `main.rs` lists the
+//! The commands of `smt-node`. A command parses its flags, calls a library and prints the result.
+//! Most of the work is in [`smt_daemon`], [`smt_wallet`] and [`smt_workbench`]. `main.rs` lists the
 //! commands.
 //!
 //! | module | commands |
@@ -27,7 +28,6 @@ pub mod faucet;
 pub mod genesis;
 pub mod help;
 pub mod init;
-mod installation;
 pub mod join;
 pub mod light;
 pub mod network;

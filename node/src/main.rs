@@ -5,10 +5,12 @@ use smt_base::config::{self, ConfigError, Layered, Settings};
 use smt_base::logging;
 use smt_base::output::say;
 use smt_base::text::without_passwords;
+use smt_daemon::dev::DevSettings;
+use smt_daemon::run::RunSettings;
 use smt_node::admin::{ConfigCommand, DbCommand, LogLevelCommand, SeatCommand, StatusCommand};
 use smt_node::archive::ArchiveCommand;
 use smt_node::completions::CompletionsCommand;
-use smt_node::dev::{DevCommand, DevSettings};
+use smt_node::dev::DevCommand;
 use smt_node::explorer::ExplorerCommand;
 use smt_node::faucet::FaucetCommand;
 use smt_node::genesis::{GenesisCommand, RestartCommand};
@@ -19,7 +21,7 @@ use smt_node::network::NetworkCommand;
 use smt_node::object::{OBJECT_STEPS, ObjectCommand};
 use smt_node::prove::ProveCommand;
 use smt_node::reference::ReferenceCommand;
-use smt_node::run::{RunCommand, RunSettings};
+use smt_node::run::RunCommand;
 use smt_node::verify::VerifyCommand;
 use smt_node::wallet::WalletCommand;
 use smt_node::zk::ZkCommand;
@@ -154,7 +156,7 @@ fn main() -> ExitCode {
         Command::Light(light) => with_logging(log, || light.run()),
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
-        // Some steps need the `object` commands, which import the wallet's module. Passing them in
+        // One step needs the `object` commands, which import the wallet's module. Passing it in
         // avoids an import cycle.
         Command::Wallet(wallet) => with_logging(log, || wallet.run(OBJECT_STEPS)),
         Command::Verify(verify) => with_logging(log, || exit_code(verify.run())),

@@ -4,7 +4,6 @@
 //! `--network NAME`. [`smt_wallet::names`] stores the list.
 
 use crate::wallet::cli::parse_digest;
-use crate::wallet::commands::wallet_dir;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use smt_base::durable;
@@ -12,6 +11,7 @@ use smt_base::output::{Exit, Failure, Report, finish, say};
 use smt_client::EndpointUrl;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::{Canonical as _, Digest, NetworkId};
+use smt_wallet::defaults::wallet_dir;
 use smt_wallet::names::{self, Named, Names, NetworkName};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;

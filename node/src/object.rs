@@ -1,54 +1,30 @@
 //! `smt-node object …`: the commands for writing programs and using shared objects.
 
-mod assets;
-mod build;
 mod call;
 pub mod cli;
-mod client;
 mod dev;
-mod entries;
-mod files;
-mod gas;
 mod inspect;
-mod new;
-mod operate;
-mod ownership;
-mod pool;
-mod preview;
-mod program;
-mod publish;
-mod purchase;
-mod registry;
-mod replies;
 mod requested;
-mod session;
 mod shard;
-mod storage;
-mod template;
-mod trace;
 
 pub use cli::ObjectCommand;
 
 use crate::wallet::cli::Common;
-use crate::wallet::commands::ObjectSteps;
-use build::compile_program;
+use crate::wallet::commands::{ObjectSteps, account_of};
 use cli::{Action, Build, Signer};
-use operate::Signing;
 use serde_json::json;
-use session::Session;
 use smt_base::output::{Exit, Failure, Report, finish, say};
 use smt_ledger::objects::program_hash;
 use smt_wallet::names::NetworkName;
+use smt_workbench::build::compile_program;
+use smt_workbench::operate::Signing;
+use smt_workbench::session::Session;
+use smt_workbench::{client, gas, new, ownership, publish, replies, storage};
 use std::io::Read as _;
 use std::process::ExitCode;
 
-/// The functions of this module that the wallet's commands use.
-pub const OBJECT_STEPS: ObjectSteps = ObjectSteps {
-    call: requested::call,
-    holding: assets::holding,
-    create_pool: pool::create_pool,
-    buy_gas: pool::buy_gas,
-};
+/// The function of this module that `wallet send` uses.
+pub const OBJECT_STEPS: ObjectSteps = ObjectSteps { call: requested::call };
 
 impl ObjectCommand {
     /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
@@ -68,9 +44,15 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         // So it uses the local network unless the user names another.
         choice.network.get_or_insert_with(NetworkName::local);
     }
-    let session =
-        || shard::select(Session::open(choice.remote(rpc.clone())?, &choice)?, &action, shard);
-    let key = |session: &Session, signer: &Signer| Signing::of(choice.dir()?, session, signer);
+    let session = || {
+        shard::select(
+            Session::open(choice.remote(rpc.clone())?, choice.wallet_dir.as_deref())?,
+            &action,
+            shard,
+        )
+    };
+    let key =
+        |session: &Session, signer: &Signer| Signing::of(choice.dir()?, session, &signer.chosen());
     let signed =
         |signer: &Signer, command: &dyn Fn(&Session, &Signing) -> Result<Report, Failure>| {
             let session = session()?;
@@ -81,16 +63,19 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Dev(flags) => dev::run(flags, choice.remote(rpc.clone())?, &choice, shard),
         Action::Build(flags) => compile(flags),
         Action::DryRun => dry_run(),
-        Action::Publish(flags) => {
-            signed(&flags.signer, &|session, key| publish::run(session, key, flags))
-        }
-        Action::Create(flags) => {
-            signed(&flags.signer, &|session, key| publish::create(session, key, flags))
-        }
+        Action::Publish(flags) => signed(&flags.signer, &|session, key| {
+            let (program, object) =
+                ((&*flags.program, &*flags.arguments), flags.upgrade.as_deref());
+            publish::run(session, key, program, object, flags.supplies.wanted(), flags.yes)
+        }),
+        Action::Create(flags) => signed(&flags.signer, &|session, key| {
+            let program = (&*flags.program, &*flags.arguments);
+            publish::create(session, key, program, flags.supplies.wanted(), flags.yes)
+        }),
         Action::Show(flags) => {
             let session = session()?;
             let existing_key = || -> Result<Signing, Failure> {
-                if flags.signer.would_create_key(&choice.dir()?, session.hrp) {
+                if flags.signer.chosen().would_create_key(&choice.dir()?, session.hrp) {
                     let text = "you have no key for objects yet; name one of your wallet's keys \
                                 with --from NAME";
                     return Err(Failure::text(Exit::Usage, "no_key", text));
@@ -114,43 +99,57 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             let report = storage::show(&session, &holder)?;
             if holder.is_object() { Ok(report) } else { storage::with_shard(&session, report) }
         }
-        Action::Fund(flags) => {
-            signed(&flags.signer, &|session, key| storage::fund(session, key, flags))
-        }
-        Action::Rates(flags) => {
-            signed(&flags.signer, &|session, key| gas::change_rates(session, key, flags))
-        }
+        Action::Fund(flags) => signed(&flags.signer, &|session, key| {
+            storage::fund(
+                session,
+                key,
+                flags.holder.as_deref(),
+                (flags.units, flags.gas_money),
+                flags.yes,
+            )
+        }),
+        Action::Rates(flags) => signed(&flags.signer, &|session, key| {
+            gas::change_rates(session, key, &flags.object, (flags.member, flags.guests), flags.yes)
+        }),
         Action::Release(flags) => {
             let session = session()?;
-            let report = storage::release(&session, &key(&session, &flags.signer)?, flags)?;
+            let (key, holder) = (key(&session, &flags.signer)?, flags.holder.as_deref());
+            let report =
+                storage::release(&session, &key, holder, (flags.units, flags.gas), flags.yes)?;
             if flags.holder.is_some() { Ok(report) } else { storage::with_shard(&session, report) }
         }
-        Action::Remove(flags) => {
-            signed(&flags.signer, &|session, key| storage::remove(session, key, flags, shard))
-        }
-        Action::HandOver(flags) => {
-            signed(&flags.signer, &|session, key| ownership::hand_over(session, key, flags))
-        }
-        Action::Retry(flags) => {
-            signed(&flags.signer, &|session, key| replies::retry(session, key, flags))
-        }
+        Action::Remove(flags) => signed(&flags.signer, &|session, key| {
+            storage::remove(session, key, &flags.name, flags.yes, shard)
+        }),
+        Action::HandOver(flags) => signed(&flags.signer, &|session, key| {
+            let owner = account_of(&key.keyring, &flags.owner)?;
+            ownership::hand_over(session, key, &flags.object, owner, flags.yes)
+        }),
+        Action::Retry(flags) => signed(&flags.signer, &|session, key| {
+            replies::retry(session, key, &flags.object, flags.number)
+        }),
         Action::Call(flags) if flags.watch => session()?
-            .read_with_login(&flags.signer, |session| inspect::watch(session, flags, json)),
+            .read_with_login(&flags.signer.chosen(), |session| {
+                inspect::watch(session, flags, json)
+            }),
         Action::Call(flags) => {
             let run = |session| call::run(&session, flags, || key(&session, &flags.signer));
             let (dir, start) = (choice.dir().unwrap_or_default(), call::terms_start(flags));
             // An early failure must not look final if an earlier command may have signed the call.
             session().and_then(run).map_err(|failure| flags.once.guard(&dir, &start, failure))
         }
-        Action::Logs(flags) => {
-            session()?.read_with_login(&flags.signer, |session| inspect::logs(session, flags, json))
+        Action::Logs(flags) => session()?
+            .read_with_login(&flags.signer.chosen(), |session| inspect::logs(session, flags, json)),
+        Action::Client(flags) => {
+            let (source, out) = (flags.source.clone(), flags.out.clone());
+            let cli::Client { language, library, yes, .. } = *flags;
+            client::run(&client::Client { source, out, language, library, yes }, session)
         }
-        Action::Client(flags) => client::run(flags, session),
-        Action::State(flags) => session()?
-            .read_with_login(&flags.signer, |session| inspect::state(session, flags, json)),
-        Action::Replay(flags) => {
-            session()?.read_with_login(&flags.signer, |session| inspect::replay(session, flags))
-        }
+        Action::State(flags) => session()?.read_with_login(&flags.signer.chosen(), |session| {
+            inspect::state(session, flags, json)
+        }),
+        Action::Replay(flags) => session()?
+            .read_with_login(&flags.signer.chosen(), |session| inspect::replay(session, flags)),
     }
 }
 

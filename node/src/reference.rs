@@ -3,12 +3,12 @@
 
 pub mod rpc;
 
-use crate::dev::DevSettings;
-use crate::run::settings::RunSettings;
 use anyhow::Context as _;
 use clap::{Arg, Args, Command};
 use clap_markdown::MarkdownOptions;
 use smt_base::config::{Settings, flat, variable};
+use smt_daemon::dev::DevSettings;
+use smt_daemon::run::settings::RunSettings;
 use smt_server::metrics;
 use std::fs;
 use std::path::PathBuf;
@@ -82,7 +82,10 @@ fn with_variables(command: Command) -> Command {
 /// Renders `settings.md`, with a table each for `run`, `dev` and the JSON-RPC endpoint. The source
 /// files of the settings are embedded, because their doc comments provide the explanations.
 fn settings() -> String {
-    let (run, dev) = (include_str!("run/settings.rs"), include_str!("dev/settings.rs"));
+    let (run, dev) = (
+        include_str!("../daemon/src/run/settings.rs"),
+        include_str!("../daemon/src/dev/settings.rs"),
+    );
     let endpoint = include_str!("../api/src/config.rs");
     format!(
         "# Settings\n\nSet a key in the TOML file of `--config`, with its environment variable, \

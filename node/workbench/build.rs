@@ -1,5 +1,5 @@
 //! Lists the files that `smt-node object new` copies: the SDK for programs, and the examples that
-//! serve as templates. It also tells the program whether it is a release build.
+//! serve as templates.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -38,8 +38,7 @@ const GENERATED: [&str; 6] =
 const LOCKFILES: [&str; 1] = ["vote/package-lock.json"];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    println!("cargo::rustc-env=BUILD_PROFILE={}", env::var("PROFILE")?);
-    let (sdk, mut list) = (Path::new("../sdk"), String::new());
+    let (sdk, mut list) = (Path::new("../../sdk"), String::new());
     for folder in
         TEMPLATES.iter().map(|name| sdk.join("examples").join(name)).chain([sdk.join("object")])
     {
@@ -52,7 +51,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             let name = file.strip_prefix(sdk)?.to_string_lossy();
             writeln!(
                 list,
-                r#"("{name}", include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../sdk/{name}"))),"#
+                r#"("{name}", include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../sdk/{name}"))),"#
             )?;
         }
     }

@@ -12,6 +12,7 @@ pub mod output;
 pub mod process;
 pub mod resources;
 pub mod stderr;
+pub mod table;
 pub mod text;
 pub mod usage;
 pub mod version;

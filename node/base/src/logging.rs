@@ -104,8 +104,17 @@ fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
 
 /// The crates of the node besides `smt_node`. A filter for `smt_node` covers them too, so that
 /// operators need not know their names.
-const NODE_CRATES: [&str; 7] =
-    ["smt_api", "smt_base", "smt_genesis", "smt_replica", "smt_server", "smt_store", "smt_wallet"];
+const NODE_CRATES: [&str; 9] = [
+    "smt_api",
+    "smt_base",
+    "smt_daemon",
+    "smt_genesis",
+    "smt_replica",
+    "smt_server",
+    "smt_store",
+    "smt_wallet",
+    "smt_workbench",
+];
 
 /// Extends a directive for `smt_node` to all crates of the node, except those that have a directive
 /// of their own.

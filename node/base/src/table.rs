@@ -1,10 +1,10 @@
 //! Formats tables as aligned text, for the output of commands.
 
-use smt_base::output::one_line;
+use crate::output::one_line;
 
 /// Formats rows so that each column is as wide as its longest cell, with two spaces between
 /// columns. Every line ends with a line feed.
-pub(crate) fn columns<const N: usize>(rows: &[[String; N]]) -> String {
+pub fn columns<const N: usize>(rows: &[[String; N]]) -> String {
     let rows: Vec<[String; N]> =
         rows.iter().map(|row| row.each_ref().map(|cell| one_line(cell))).collect();
     let width = |column: usize| {

@@ -14,14 +14,15 @@ use std::{env, io};
     "the compiled circuit {name} is not in {searched}; install the whole archive or the Debian \
      package of smt-node"
 )]
-pub(crate) struct NoCircuit {
+/// The error for a compiled circuit that is not installed.
+pub struct NoCircuit {
     name: String,
     searched: String,
 }
 
 /// Finds the directory that holds the compiled circuit `name`. It tries `given` (from `--circuits`)
 /// first, and then the installation.
-pub(crate) fn find_circuit(given: Option<&Path>, name: &str) -> Result<PathBuf, NoCircuit> {
+pub fn find_circuit(given: Option<&Path>, name: &str) -> Result<PathBuf, NoCircuit> {
     let installed = prefix().join("share/smt-node/circuits");
     let folders = || given.into_iter().chain([installed.as_path()]);
     folders().find(|folder| artefacts::is_there(folder, name)).map(Path::to_owned).ok_or_else(
@@ -35,7 +36,7 @@ pub(crate) fn find_circuit(given: Option<&Path>, name: &str) -> Result<PathBuf, 
 
 /// Returns the directory for proving keys: `given` (from `--circuits`), or else a folder in the
 /// user's cache. Only a development network's keys go into the cache, and they can be regenerated.
-pub(crate) fn key_folder(given: Option<&Path>) -> PathBuf {
+pub fn key_folder(given: Option<&Path>) -> PathBuf {
     given.map_or_else(|| cache().join("smt-node"), Path::to_owned)
 }
 
@@ -54,7 +55,7 @@ fn cache() -> PathBuf {
 /// Returns the path of the installed program, with symbolic links resolved. If the installation was
 /// upgraded while this process ran, the path leads to the new program. That is intended, because
 /// the circuits installed beside it are new too.
-pub(crate) fn program() -> io::Result<PathBuf> {
+pub fn program() -> io::Result<PathBuf> {
     let running = env::current_exe()?;
     // Linux appends " (deleted)" to the path of a running program whose file has been replaced.
     let replaced = running.to_str().and_then(|name| name.strip_suffix(" (deleted)"));

@@ -7,14 +7,11 @@
 //! New keys for a seat begin with a request, a file with the new public keys. Operators
 //! authenticate it by the key's fingerprint, which they get over a separate channel.
 
-pub(crate) mod node;
-pub(super) mod shard;
-
-use crate::run::replica_files::read_genesis;
 use anyhow::{Context as _, anyhow, ensure};
 use clap::{ArgGroup, Args, Subcommand};
-use node::OwnNode;
 use smt_base::output;
+use smt_daemon::run::replica_files::read_genesis;
+use smt_daemon::seat::node::OwnNode;
 use smt_genesis::keys::ReplicaSeeds;
 use smt_genesis::{KeyFile, network_of};
 use smt_replica::seat::approvals::Name;

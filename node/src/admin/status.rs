@@ -1,7 +1,5 @@
 //! `smt-node status`: a running node's health, progress, peers and seats, as text or JSON.
 
-use super::seat::shard::{Shard, signing};
-use super::table::columns;
 use clap::Args;
 use serde_json::json;
 use smt_api::admin::Admin;
@@ -13,7 +11,9 @@ use smt_api::schema::{
     Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness,
 };
 use smt_base::output::{duration, print};
+use smt_base::table::columns;
 use smt_client::EndpointUrl;
+use smt_daemon::seat::shard::{Shard, signing};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;

@@ -1,12 +1,9 @@
-//! `smt-node archive receipt` and `statement`: extracts history receipts and [statements](Statement)
-//! from an archive. An auditor can then check them with `smt-node verify`, without that archive.
+//! `smt-node archive receipt` and `statement`: extracts history receipts and
+//! [statements](Statement) from an archive. An auditor can then check them with `smt-node verify`,
+//! without that archive.
 
-use super::common::{
-    Dates, Local, Moment, Pinned, Progress, check_new, digest, explain, generations, is_empty,
-    moment, print,
-};
-use crate::admin::table::columns;
-use crate::wallet::commands::{account_of, wallet_dir};
+use super::flags::{Dates, Local, Pinned, digest};
+use crate::wallet::commands::account_of;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
 use serde_json::{Value, json};
@@ -14,9 +11,14 @@ use smt_archive::rows::time_text;
 use smt_archive::statement::{Movement, Part, Proven, ProvenLine, Statement};
 use smt_archive::{ArchiveError, Cut, Folder, Span, receipt};
 use smt_base::output::say;
+use smt_base::table::columns;
+use smt_daemon::archive::folders::{
+    self, Moment, Progress, check_new, explain, generations, is_empty, moment, print,
+};
 use smt_types::credit::Credit;
 use smt_types::proof::{Account, HistoryReceipt, Record};
 use smt_types::{Address, Canonical as _, Digest, Genesis};
+use smt_wallet::defaults::wallet_dir;
 use smt_wallet::keyring::Keyring;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -45,7 +47,7 @@ impl MakeReceipt {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         check_new(&self.out)?;
         let (mut arrival, mut gaps) = (None, String::new());
-        for folder in self.archive.folders()? {
+        for folder in self.archive.chosen().folders()? {
             let (shard, listing) = (folder.trust().shard(), folder.listing());
             let span = self.epoch.map_or(listing.extent(), |epoch| {
                 Span { first: epoch, last: epoch }.within(listing.extent())
@@ -159,7 +161,7 @@ struct Format {
 impl MakeStatement {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         check_new(&self.out)?;
-        let known = self.pinned.open(&self.dir)?;
+        let known = self.pinned.chosen().open(&self.dir)?;
         let account = self.wallet.account(&self.address, &known.genesis)?;
         if account.is_object() {
             bail!(
@@ -179,8 +181,13 @@ impl MakeStatement {
             Part::make(folder, account, span, &|epoch| progress.reach(epoch))
                 .map_err(|error| explain(folder, error))
         };
-        let parts =
-            self.dates.spans(&all, true)?.into_iter().map(make).collect::<anyhow::Result<_>>()?;
+        let parts = self
+            .dates
+            .chosen()
+            .spans(&all, true)?
+            .into_iter()
+            .map(make)
+            .collect::<anyhow::Result<_>>()?;
         let statement = Statement { genesis: known.genesis.to_bytes(), account, parts };
         let proven = statement.verify(&known).map_err(ArchiveError::invalid(self.dir.display()))?;
         let report = report(account, &proven, self.format)?;
@@ -220,7 +227,7 @@ impl VerifyStatement {
     ) -> anyhow::Result<()> {
         let read = std::fs::File::open(file).and_then(|mut file| Statement::read(&mut file));
         let statement = read.map_err(ArchiveError::file(file))?;
-        let known = Pinned { genesis_hash }.check(&statement.genesis, &file.display())?;
+        let known = folders::Pinned { genesis_hash }.check(&statement.genesis, &file.display())?;
         let proven = statement.verify(&known).map_err(ArchiveError::invalid(file.display()))?;
         self.check_scope(&statement, &proven, &Wallet { wallet_dir })?;
         print(&report(statement.account, &proven, Format { json, csv: self.csv })?)

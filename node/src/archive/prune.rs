@@ -3,12 +3,13 @@
 //! [`Balances`] are computed by applying that history to the genesis or to a checkpoint. So before
 //! the command deletes any segments, it writes a checkpoint for the archive's new start.
 
-use super::common::{Local, Moment, Progress, explain, moment, print, time_of};
+use super::flags::Local;
 use anyhow::bail;
 use clap::Args;
 use smt_archive::balances::Balances;
 use smt_archive::span::VOLUME_EPOCHS;
 use smt_archive::{ArchiveError, Folder, Span};
+use smt_daemon::archive::folders::{Moment, Progress, explain, moment, print, time_of};
 
 /// Delete the oldest files of an archive.
 ///
@@ -30,7 +31,7 @@ pub(super) struct Prune {
 
 impl Prune {
     pub(super) fn run(&self) -> anyhow::Result<()> {
-        for folder in self.archive.folders()? {
+        for folder in self.archive.chosen().folders()? {
             let report = self.prune(&folder)?;
             print(&format!("{folder}: {report}"))?;
         }

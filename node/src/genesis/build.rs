@@ -7,10 +7,10 @@
 //! [exports](smt_restart).
 
 use super::{print, publish, words};
-use crate::admin::table::columns;
 use crate::wallet::cli::parse_digest;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
+use smt_base::table::columns;
 use smt_genesis::description::Description;
 use smt_genesis::founding::{Founded, found_after};
 use smt_genesis::operator::Operator;
@@ -96,12 +96,15 @@ impl BuildCommand {
             !self.from.is_empty(),
             "the description continues an old network, so name its exports with --from"
         );
-        let (archives, files): (Vec<_>, Vec<_>) =
-            self.from.iter().cloned().partition(|path| crate::archive::is_archive(path));
+        let (archives, files): (Vec<_>, Vec<_>) = self
+            .from
+            .iter()
+            .cloned()
+            .partition(|path| smt_daemon::archive::restart::is_archive(path));
         let mut remains = Remains::read(&files)?;
         let choices = choices_for(description, remains.genesis_hash)?;
         for dir in archives {
-            crate::archive::add_lost_payments(&dir, &mut remains, choices)?;
+            smt_daemon::archive::restart::add_lost_payments(&dir, &mut remains, choices)?;
         }
         Ok(Some(remains.last_cut(choices)?))
     }

@@ -5,14 +5,15 @@
 //! an interrupted run continues when it is repeated.
 
 use super::build::{BuildCommand, choices_for, operators};
-use super::successor::{self, OldStore};
-use super::{export, print, words};
-use crate::admin::seat::node::OwnNode;
-use crate::run::replica_files::read_genesis;
+use super::{print, words};
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use smt_archive::ArchivedNetwork;
 use smt_base::output::say;
+use smt_daemon::run::replica_files::read_genesis;
+use smt_daemon::seat::node::OwnNode;
+use smt_daemon::store::export;
+use smt_daemon::store::successor::{self, OldStore};
 use smt_genesis::description::Description;
 use smt_genesis::founding::{found_after, plan_after};
 use smt_genesis::restart::Remains;

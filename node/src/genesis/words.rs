@@ -2,8 +2,8 @@
 //!
 //! All sections but `network` begin with an empty line, so callers can simply concatenate them.
 
-use crate::admin::table::columns;
 use smt_base::host::socket_addr;
+use smt_base::table::columns;
 use smt_genesis::address_book::{AddressBook, Assignment};
 use smt_genesis::limits::{Bounds, explain, explain_bounds};
 use smt_genesis::operator::Operator;

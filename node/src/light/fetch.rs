@@ -179,7 +179,7 @@ pub(super) fn fetch(
     if let Some(Subject::Value(_)) = subject {
         let info = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?;
         if info.closed {
-            let key = flags.signer.key(&keyring(choice, &client)?)?;
+            let key = flags.signer.chosen().key(&keyring(choice, &client)?)?;
             client.log_in(&key, Digest(info.genesis_hash.0)).map_err(failed)?;
         }
     }

@@ -11,10 +11,6 @@
 //! - With `--simulate`, the node only reports what the mutator would answer and cost.
 
 use super::cli::Call;
-use super::operate::{self, Signing};
-use super::purchase::buy_missing_gas;
-use super::session::{FoundObject, Session, method, usage};
-use super::{assets, gas, ownership, preview, storage, trace};
 use crate::wallet::commands::pay;
 use serde_json::json;
 use smt_api::error::ErrorKind;
@@ -29,6 +25,10 @@ use smt_types::payment::{MAX_SENT_BYTES, call_memo};
 use smt_types::{Amount, Digest};
 use smt_wallet::ids::Once;
 use smt_wallet::send::{Terms, resumed};
+use smt_workbench::operate::{self, Signing};
+use smt_workbench::purchase::buy_missing_gas;
+use smt_workbench::session::{FoundObject, Session, method, usage};
+use smt_workbench::{assets, gas, ownership, preview, storage, trace};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
@@ -94,7 +94,7 @@ pub(super) fn make(
         )));
     }
     if method.kind == MethodKind::Getter {
-        let answer = session.read_with_login(&flags.signer, |session| {
+        let answer = session.read_with_login(&flags.signer.chosen(), |session| {
             session.call_getter(object, method, arguments.clone(), flags.confirmed)
         })?;
         if let Some(amount) = assets::amount(session, object, &method.name, &answer) {

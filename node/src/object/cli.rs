@@ -7,6 +7,8 @@ use smt_types::{Amount, ShardAddress};
 use smt_wallet::ids::Once;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::secret::PassphraseSource;
+use smt_workbench::template::Template;
+use smt_workbench::{publish, signer};
 use std::path::PathBuf;
 
 /// Write programs, and use the shared objects that run them.
@@ -65,7 +67,8 @@ pub enum Action {
     HandOver(HandOver),
     /// Rerun an object's failed reply methods. Anybody may do this
     Retry(Retry),
-    /// Call a method, or watch its answer with --watch. Without a method, list what the object offers
+    /// Call a method, or watch its answer with --watch. Without a method, list what the object
+    /// offers
     Call(Call),
     /// Show operations on an object as they run, with what its program logs
     Logs(Logs),
@@ -104,39 +107,6 @@ pub struct New {
     /// The application to start from
     #[arg(long, value_name = "NAME", default_value = "counter")]
     pub template: Template,
-}
-
-/// The folders of `sdk/examples` that `object new` can copy.
-#[derive(Clone, Copy, Debug, clap::ValueEnum)]
-pub enum Template {
-    /// The smallest program
-    Counter,
-    /// A chat with channels, presence and a React page
-    Chat,
-    /// A multiplayer game with 20 ticks a second
-    Arena,
-    /// A work queue with Python workers
-    Queue,
-    /// A card game with a lobby and hidden hands
-    Cards,
-    /// Money that is held until the buyer releases it
-    Escrow,
-    /// Entry fees, and a payout at a fixed time
-    Tournament,
-    /// A to-do list whose page works offline
-    Todo,
-    /// A log of readings, with a device in Python
-    Sensors,
-    /// Anonymous polls with zero-knowledge proofs
-    Vote,
-    /// Accounts that users sign in to with a passkey
-    Passkey,
-    /// A fungible token
-    Token,
-    /// An exchange between two tokens
-    Exchange,
-    /// Numbered content that is owned and sold
-    Inscriptions,
 }
 
 /// Flags of `object dev`.
@@ -236,10 +206,6 @@ pub struct Create {
     #[command(flatten)]
     pub signer: Signer,
 }
-
-/// The default storage of a new object, in units of 64 KiB. That is 1 MiB, or about 1,500 small
-/// entries.
-pub(super) const FIRST_UNITS: u32 = 16;
 
 /// The storage and the gas of a new object.
 #[derive(Debug, Args)]
@@ -495,4 +461,21 @@ pub struct Replay {
     /// The key that logs in, if the node requires that.
     #[command(flatten)]
     pub signer: Signer,
+}
+
+impl Signer {
+    pub(crate) fn chosen(&self) -> signer::Signer {
+        let Signer { from, key_file, passphrase } = self;
+        signer::Signer {
+            from: from.clone(),
+            key_file: key_file.clone(),
+            passphrase: passphrase.clone(),
+        }
+    }
+}
+
+impl FirstSupplies {
+    pub(super) fn wanted(&self) -> publish::FirstSupplies {
+        publish::FirstSupplies { units: self.units, gas_money: self.gas_money }
+    }
 }

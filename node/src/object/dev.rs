@@ -6,23 +6,13 @@
 //! A program fits an object if the object can be upgraded to it.
 
 mod network;
-mod owner;
-mod page;
-mod server;
-mod watch;
 
-use super::cli::{Dev, FIRST_UNITS};
-use super::operate::Signing;
-use super::purchase::Supplies;
-use super::registry::{bytes, call};
-use super::session::Session;
-use super::{gas, inspect, preview, publish};
+use super::cli::Dev;
+use super::inspect;
 use crate::wallet::choice::Choice;
 use network::Network;
-use owner::Owner;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use server::{Build, Site};
 use smt_api::methods;
 use smt_api::schema::{ByAddress, Faucet, OperationsQuery, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::{AddressText, Decimal};
@@ -32,9 +22,18 @@ use smt_server::http::pages;
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest, ShardAddress};
 use smt_wallet::remote::Remote;
+use smt_workbench::dev::owner::Owner;
+use smt_workbench::dev::server::{Build, Site};
+use smt_workbench::dev::watch::Sources;
+use smt_workbench::dev::{page, server};
+use smt_workbench::operate::Signing;
+use smt_workbench::publish::{self, FIRST_UNITS};
+use smt_workbench::purchase::Supplies;
+use smt_workbench::registry::{bytes, call};
+use smt_workbench::session::Session;
+use smt_workbench::{gas, preview};
 use std::sync::Arc;
 use std::time::Duration;
-use watch::Sources;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -62,7 +61,7 @@ pub(super) fn run(
     let _bundler = page::Bundler::start(folder)?;
     let (session, own_network) = connect(remote, choice, flags)?;
     let session = session.in_shard(shard)?;
-    let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
+    let signer = &Signing::of(choice.dir()?, &session, &flags.signer.chosen())?;
     top_up_from_faucet(&session, signer)?;
     let (object, mut program) = create_or_upgrade(&session, signer, flags, &module)?;
     let session = session.at(&object);
@@ -243,7 +242,7 @@ fn connect(
     flags: &Dev,
 ) -> Result<(Session, Option<Network>), Failure> {
     let is_local = remote.is_local();
-    match Session::open(remote, choice) {
+    match Session::open(remote, choice.wallet_dir.as_deref()) {
         Ok(session) if flags.public_limits && session.info.limits.prices.is_none() => {
             let text = "--public-limits: the network that is running has no prices. Stop it, or \
                         start it with the same flag";
@@ -261,7 +260,7 @@ fn connect(
     }
     let network = Network::start(flags)?;
     // Without a URL, `Remote` connects to the development network on this machine.
-    Ok((Session::open(Remote::new(None), choice)?, Some(network)))
+    Ok((Session::open(Remote::new(None), choice.wallet_dir.as_deref())?, Some(network)))
 }
 
 /// Returns the folder's object, upgraded to `module`, and the program's hash. Creates a new object

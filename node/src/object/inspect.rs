@@ -6,8 +6,6 @@
 //! A failure with `Exit::Unfinished` is temporary, so `call --watch` and `logs` wait and retry.
 
 use super::cli::{Call, Logs, Replay, State};
-use super::entries::{DecodedKey, within};
-use super::session::{FoundObject, Session, method, usage};
 use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{
@@ -19,6 +17,8 @@ use smt_base::output::{self, Failure, Report, one_line, say};
 use smt_client::blocking::block_on;
 use smt_ledger::objects::{INIT, MethodKind, Named, Plain, Type};
 use smt_types::registry::RETRY;
+use smt_workbench::entries::{DecodedKey, within};
+use smt_workbench::session::{FoundObject, Session, method, usage};
 use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);

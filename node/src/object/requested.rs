@@ -1,21 +1,22 @@
 //! Makes the call in a [`WalletRequest`], for `wallet send`. The request has only a method's id and
 //! bytes, so the user is shown what they mean according to the object's verified description.
 
+use super::call;
 use super::cli::{Call, Signer};
-use super::operate::{CALL_TIMEOUT, Signing};
-use super::session::{FoundObject, Session};
-use super::{assets, call};
 use crate::wallet::choice::Choice;
 use crate::wallet::cli::{Payer, Send};
-use crate::wallet::commands::only_key;
 use serde_json::{Value, json};
 use smt_api::values;
 use smt_base::output::{Failure, Report, confirm, one_line, say};
 use smt_ledger::objects::{Method, MethodKind, Type};
 use smt_types::Amount;
 use smt_types::gas::CALL_GAS;
+use smt_wallet::defaults::only_key;
 use smt_wallet::remote::Remote;
 use smt_wallet::request::{WalletRequest, bad};
+use smt_workbench::assets;
+use smt_workbench::operate::{CALL_TIMEOUT, Signing};
+use smt_workbench::session::{FoundObject, Session};
 
 pub(super) fn call(
     choice: &Choice,
@@ -23,7 +24,7 @@ pub(super) fn call(
     request: &WalletRequest,
     Send { payer: Payer { mut from, key_file, passphrase }, once, until, yes, .. }: Send,
 ) -> Result<Report, Failure> {
-    let session = Session::open(remote.clone(), choice)?;
+    let session = Session::open(remote.clone(), choice.wallet_dir.as_deref())?;
     let (payee, (method, arguments)) =
         request.payee.zip(request.call.clone()).ok_or_else(|| bad("it has no call"))?;
     let (object, _) = session.verified(&session.format_address(&payee), CALL_TIMEOUT)?;
@@ -50,7 +51,7 @@ pub(super) fn call(
         signer: Signer { from, key_file, passphrase },
         ..Call::default()
     };
-    let key = || Signing::of(choice.dir()?, &session, &flags.signer);
+    let key = || Signing::of(choice.dir()?, &session, &flags.signer.chosen());
     call::make(&session, &flags, (&object, method, arguments), key)
 }
 

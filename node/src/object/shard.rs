@@ -1,9 +1,9 @@
 //! Chooses the shard in which a command works, so that any endpoint can serve it.
 
 use super::cli::{Action, Create, Publish};
-use super::session::{Session, usage};
 use smt_base::output::Failure;
 use smt_types::{Digest, ShardAddress};
+use smt_workbench::session::{Session, usage};
 
 /// Moves `session` to the shard of what `action` is about. `named` is the value of `--shard`, which
 /// decides if nothing else does, and is refused if it contradicts an address.

@@ -17,6 +17,7 @@ use clap::Args;
 use smt_base::output::{Exit, Failure};
 use smt_client::EndpointUrl;
 use smt_types::Digest;
+use smt_wallet::defaults::wallet_dir;
 use smt_wallet::names::{Named, Names, NetworkName};
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
@@ -95,10 +96,4 @@ impl Choice {
             Ok(found) => Ok(found?),
         }
     }
-}
-
-pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
-    given.or_else(smt_wallet::default_dir).ok_or_else(|| {
-        Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir")
-    })
 }

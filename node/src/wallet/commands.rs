@@ -10,15 +10,12 @@ mod private;
 mod proofs;
 mod queries;
 mod restarted;
-mod silence;
 
-pub(crate) use super::choice::wallet_dir;
-pub(crate) use payments::{pay, signing_key};
+pub(crate) use payments::pay;
 pub(crate) use proofs::trusted_network;
 pub use proofs::verify;
 
 use super::choice::Choice;
-use super::cli::private::{CreatePool, Unshield};
 use super::cli::{Action, Common, Payer, Prefix, Send, Sum, WalletCommand};
 use super::input::read_input;
 use ciborium::Value as Cbor;
@@ -26,35 +23,30 @@ use smt_api::error::ErrorKind;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, finish, one_line, say};
 use smt_pool::PrivateAddress;
-use smt_private::{NetworkPool, Node};
 use smt_types::address::Hrp;
-use smt_types::crypto::SecretKey;
 use smt_types::payment::read_call;
 use smt_types::{Address, Digest, NetworkId};
+use smt_wallet::defaults::{contact, only_key, signing_seed};
 use smt_wallet::ids::Once;
 use smt_wallet::keyring::Keyring;
-use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
+use smt_wallet::keystore::KeyName;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
 use smt_wallet::request::WalletRequest;
-use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
+use smt_wallet::secret::Seed;
 use smt_wallet::send::Terms;
+use smt_wallet::silence;
+use smt_workbench::assets;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// The steps of the wallet's commands that deal with objects. The caller supplies them to avoid an
-/// import cycle: they belong to the `object` commands, which depend on this module.
+/// The step of `wallet send` that calls an object. The caller supplies it to avoid an import cycle:
+/// it belongs to the `object` commands, which depend on this module.
 #[derive(Clone, Copy, Debug)]
 pub struct ObjectSteps {
     /// Shows the call that a request asks for, and makes it if the user agrees.
     pub call: fn(&Choice, &Remote, &WalletRequest, Send) -> Result<Report, Failure>,
-    /// Returns what an account, the second address, holds of an asset.
-    pub holding: fn(&Choice, &Remote, &Address, &Address) -> Result<Report, Failure>,
-    /// Creates the network's pool.
-    pub create_pool: fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>,
-    /// Returns the key that pays for a withdrawal, once it has enough gas in the pool's shard.
-    pub buy_gas: fn(&Choice, &Node, &NetworkPool, &Unshield) -> Result<SecretKey, Failure>,
 }
 
 const NO_KEYS: &str =
@@ -75,7 +67,7 @@ impl Context {
 
     /// Fails unless an object is a token or a collection of inscriptions.
     fn check_asset(&self, asset: &Address) -> Result<(), Failure> {
-        (self.objects.holding)(&self.choice, &self.remote, asset, asset).map(drop)
+        assets::holding(&self.dir, &self.remote, asset, asset).map(drop)
     }
 
     /// Returns the endpoint's network. Fails if the user has given a genesis hash in `wanted` and
@@ -89,21 +81,6 @@ impl Context {
             None => Ok(network),
         }
     }
-}
-
-/// Contacts the endpoint and returns its network. Prints a notice if the network is new to the
-/// wallet.
-///
-/// If the network was chosen by name, the endpoint must have the genesis hash that the wallet has
-/// stored for that name. Otherwise it must have the hash `wanted`, if one is given.
-pub(crate) fn contact(
-    wallet_dir: &Path,
-    remote: &Remote,
-    wanted: Option<Digest>,
-) -> Result<Network, Failure> {
-    let network = remote.network(wallet_dir, remote.genesis_hash().or(wanted))?;
-    network.first_contact_notice().into_iter().for_each(say);
-    Ok(network)
 }
 
 /// Runs a wallet command.
@@ -200,44 +177,6 @@ fn network_of(context: &Context, flags: &Send) -> Result<Network, Failure> {
 
 fn payer_seed(keyring: &Keyring, payer: &Payer) -> Result<Seed, Failure> {
     signing_seed(keyring, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
-}
-
-fn signing_seed(
-    keyring: &Keyring,
-    from: Option<&KeyName>,
-    key_file: Option<&Path>,
-    passphrase: &PassphraseSource,
-) -> Result<Seed, Failure> {
-    match (key_file, from) {
-        (Some(path), _) => Ok(read_seed(path)?),
-        (None, Some(name)) => keyring.unlock(name, passphrase),
-        (None, None) => keyring.unlock(&only_key(&keyring.wallet_dir)?.name, passphrase),
-    }
-}
-
-/// Returns the wallet's only key, which is the default when the user names none. Fails if the
-/// wallet has no key or several.
-pub(crate) fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
-    let text = match Keystore::open(wallet_dir)?.list()?.as_slice() {
-        [key] => return Ok(key.clone()),
-        [] => "the wallet has no key; create one with: smt-node wallet new".to_owned(),
-        keys => {
-            format!(
-                "the wallet has {} keys, so name one, for example with --from (see --help); \
-                 `smt-node wallet list` shows them",
-                keys.len()
-            )
-        }
-    };
-    Err(Failure::text(Exit::Usage, "no_key", text))
-}
-
-/// Fetches an account's spendable balance, without verifying it. An unknown account has 0.
-pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, Failure> {
-    match remote.account(address) {
-        Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => Ok(0),
-        account => Ok(account?.balance.0),
-    }
 }
 
 fn account_or_only_key(keyring: &Keyring, text: Option<&str>) -> Result<Address, Failure> {

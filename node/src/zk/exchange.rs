@@ -2,10 +2,10 @@
 //! ceremony for a circuit's Groth16 key.
 
 use super::files::{self, create, ensure_absent, prepare_folder, progress};
-use crate::installation::{find_circuit, key_folder};
 use clap::Args;
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report};
+use smt_daemon::installation::{find_circuit, key_folder};
 use smt_genesis::network_key::{NetworkKeyError, Trust};
 use smt_zk::artefacts::{self, ArtefactError, Progress};
 use smt_zk::ceremony::{self, Zkey, is_insecure};

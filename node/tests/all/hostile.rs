@@ -18,6 +18,8 @@ use smt_api::methods::{
 };
 use smt_api::schema::{Empty, HeaderSignature, Readiness, Snapshot, SnapshotQuery, WaitFor};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
+use smt_daemon::prove::source::{at_epoch, header};
+use smt_daemon::run::replica_files::read_genesis;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{load_account, network_of};
 use smt_gossip::{
@@ -25,8 +27,6 @@ use smt_gossip::{
     keypair_from_seed, spawn,
 };
 use smt_hierarchy as hierarchy;
-use smt_node::prove::source::{at_epoch, header};
-use smt_node::run::replica_files::read_genesis;
 use smt_proofs::Source as _;
 use smt_replica::peers::forwarded;
 use smt_replica::peers::{Authenticator, PeerBook, tag};

@@ -4,7 +4,7 @@ use crate::support::net::{LONG, PROGRAM};
 use clap::ValueEnum as _;
 use serde_json::Value;
 use smt_harness::{Process, eventually, output};
-use smt_node::object::cli::Template;
+use smt_workbench::template::Template;
 use std::fs;
 use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::symlink;

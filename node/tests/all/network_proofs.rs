@@ -12,7 +12,7 @@ use smt_api::error::ErrorKind;
 use smt_api::methods;
 use smt_api::schema::{ByAddress, Empty, GlobalProof, TriangleProof, WaitFor};
 use smt_api::stage::Stage;
-use smt_node::prove::child::provable;
+use smt_daemon::prove::child::provable;
 use smt_proofs::Source as _;
 use smt_types::crypto::Field;
 use smt_types::message::NodeId;

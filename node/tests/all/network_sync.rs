@@ -14,6 +14,7 @@ use smt_api::schema::{
 };
 use smt_api::wire::Decimal;
 use smt_consensus::Ledger as _;
+use smt_daemon::run::replica_files::read_genesis;
 use smt_genesis::network_of;
 use smt_gossip::{
     Admission, Bytes, Challenge, PeerAddr, PeerRole, SwarmConfig, SwarmEvent, keypair_from_seed,
@@ -21,7 +22,6 @@ use smt_gossip::{
 };
 use smt_harness::{Signal, probe};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
-use smt_node::run::replica_files::read_genesis;
 use smt_replica::peers::{forwarded, tag};
 use smt_store::disk::Committed;
 use smt_store::{Store, StoreContext};

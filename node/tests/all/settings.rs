@@ -2,8 +2,8 @@
 use figment::value::Value;
 use smt_api::RpcConfig;
 use smt_base::config::*;
-use smt_node::dev::DevSettings;
-use smt_node::run::RunSettings;
+use smt_daemon::dev::DevSettings;
+use smt_daemon::run::RunSettings;
 use std::ffi::OsString;
 use std::path::Path;
 

@@ -13,6 +13,8 @@
 //! | [`request`] | what a link or a QR code asks the wallet to sign |
 //! | [`assets`] | the tokens and collections that the user keeps track of |
 //! | [`send`], [`receipts`] | makes payments over that connection, and keeps their receipts |
+//! | [`silence`] | warns before a payment to a shard that appears to be down |
+//! | [`defaults`] | the directory, the key and the network that a command uses |
 //! | `failure` | the exit code and the advice for each error |
 //!
 //! A secret never appears on the command line, in the environment or in a message. It is written to
@@ -24,6 +26,7 @@
 //! and `networks/<number>/{pin.json, genesis, receipts}`. Directories have mode 0700, files 0600.
 
 pub mod assets;
+pub mod defaults;
 mod failure;
 pub mod ids;
 pub mod keyring;
@@ -36,6 +39,7 @@ pub mod remote;
 pub mod request;
 pub mod secret;
 pub mod send;
+pub mod silence;
 
 pub use failure::{IntoFailure, attempt_failure};
 

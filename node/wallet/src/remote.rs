@@ -9,6 +9,7 @@ use crate::names::{Named, NetworkName};
 use crate::network::{Network, NetworkError};
 use serde_json::{Value, json};
 use smt_api::client::DEFAULTS;
+use smt_api::error::ErrorKind;
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
     Account, ByAddress, ById, Empty, Faucet, NetworkKind, NodeInfo, ObjectProofQuery, Readiness,
@@ -208,6 +209,17 @@ impl Remote {
     /// As [`Remote::call`].
     pub fn account(&self, address: &str) -> Result<Account, Failure> {
         self.call::<methods::GetAccount>(&ByAddress { address: address.into() })
+    }
+
+    /// Fetches an account's spendable balance, without verifying it. An unknown account has 0.
+    ///
+    /// # Errors
+    /// As for [`Remote::account`].
+    pub fn balance(&self, address: &str) -> Result<u64, Failure> {
+        match self.account(address) {
+            Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => Ok(0),
+            account => Ok(account?.balance.0),
+        }
     }
 
     /// Fetches the value at `key` of an object's state, and verifies its proof. Returns the value,

@@ -4,13 +4,13 @@
 //! not receive the money while its shard is down. The wallet detects this from how long the payee's
 //! shard has signed no snapshot header.
 
+use crate::network::Network;
+use crate::remote::Remote;
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS, GetGlobalCut, MethodDef as _};
 use smt_api::schema::{GlobalCut, GlobalCutQuery};
 use smt_base::output::{duration, say};
 use smt_client::blocking::block_on;
 use smt_types::{Address, ShardAddress};
-use smt_wallet::network::Network;
-use smt_wallet::remote::Remote;
 use std::time::Duration;
 
 /// The timeout of each query. It is short, because this check must not stall a payment or make it
@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 ///
 /// A node considers its newest cut too old after `CUT_AGE_EPOCHS` epochs or `CUT_AGE_SECONDS`,
 /// whichever is longer. The threshold for the warning is twice that time.
-pub(super) fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &Address) {
+pub fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &Address) {
     let genesis = network.genesis();
     let shard = payee.shard(genesis.level);
     if shard == payer.shard(genesis.level) {

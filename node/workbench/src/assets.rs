@@ -2,13 +2,13 @@
 //! is shown here is the node's word.
 
 use super::session::{FoundObject, Session, method, usage};
-use crate::wallet::choice::Choice;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report, one_line};
 use smt_ledger::objects::{Asset, Method, NO_ARGUMENTS};
 use smt_types::Address;
 use smt_wallet::remote::Remote;
+use std::path::Path;
 
 /// The most pages of inscriptions that are listed for one collection.
 const PAGES_MAX: usize = 100;
@@ -44,7 +44,7 @@ fn read(session: &Session, object: &FoundObject, getter: &str) -> Option<Value> 
     session.call_getter(object, method, NO_ARGUMENTS.to_vec(), false).ok()
 }
 
-pub(super) fn line(session: &Session, object: &FoundObject) -> Option<(&'static str, String)> {
+pub(crate) fn line(session: &Session, object: &FoundObject) -> Option<(&'static str, String)> {
     let (asset, metadata) = (Asset::of(&object.description)?, Metadata::of(session, object)?);
     let name = one_line(&metadata.name);
     let text = match asset {
@@ -58,7 +58,7 @@ pub(super) fn line(session: &Session, object: &FoundObject) -> Option<(&'static 
 }
 
 /// If `answer` of `getter` is an amount of a token that has decimals, returns it in whole tokens.
-pub(super) fn amount(
+pub fn amount(
     session: &Session,
     object: &FoundObject,
     getter: &str,
@@ -71,7 +71,7 @@ pub(super) fn amount(
 
 /// Returns a sentence about what a call gives away, if it transfers an asset. `named` has the
 /// arguments by name.
-pub(super) fn gift(
+pub fn gift(
     session: &Session,
     object: &FoundObject,
     method: &Method,
@@ -87,13 +87,13 @@ pub(super) fn gift(
 }
 
 /// Fetches what `holder` has of an asset. Fails with `no_asset` if the object is none.
-pub(super) fn holding(
-    choice: &Choice,
+pub fn holding(
+    wallet_dir: &Path,
     remote: &Remote,
     asset: &Address,
     holder: &Address,
 ) -> Result<Report, Failure> {
-    let session = Session::open(remote.clone(), choice)?;
+    let session = Session::open(remote.clone(), Some(wallet_dir))?;
     let [address, holder] = [asset, holder].map(|address| session.format_address(address));
     let object = session.find(&address)?;
     let no_asset = || {

@@ -5,13 +5,14 @@ use smt_compile::Trace;
 use smt_ledger::objects::Description;
 use std::path::Path;
 
-pub(super) fn compile_program(folder: &Path) -> Result<(Vec<u8>, Description), Failure> {
+/// Compiles the program in `folder`, and returns its module with its description.
+pub fn compile_program(folder: &Path) -> Result<(Vec<u8>, Description), Failure> {
     compile_with_trace(folder, &mut Trace::default())
 }
 
 /// Compiles like [`compile_program`], and records the build's input files and compiler errors in
 /// `trace`.
-pub(super) fn compile_with_trace(
+pub(crate) fn compile_with_trace(
     folder: &Path,
     trace: &mut Trace,
 ) -> Result<(Vec<u8>, Description), Failure> {

@@ -3,7 +3,6 @@
 //! already has it as a package.
 
 use super::build::compile_program;
-use super::cli::Client;
 use super::files::relative;
 use super::operate::CALL_TIMEOUT;
 use super::session::{Session, usage};
@@ -18,41 +17,60 @@ use std::path::{Path, PathBuf};
 /// The library's name in npm, PyPI and crates.io.
 const PACKAGE: &str = "smt-client";
 
+/// A client to generate.
+#[derive(Debug)]
+pub struct Client {
+    /// An object, or the folder of a program.
+    pub source: String,
+    /// The folder to write to.
+    pub out: PathBuf,
+    /// The client's language.
+    pub language: Language,
+    /// Where the client finds its library. With `None`, the project at `out` decides.
+    pub library: Option<Library>,
+    /// Whether to replace the client of another object or program without asking.
+    pub yes: bool,
+}
+
 /// `session` connects to a node, and is called only if the source is an object.
-pub(super) fn run(
-    flags: &Client,
+pub fn run(
+    client: &Client,
     session: impl Fn() -> Result<Session, Failure>,
 ) -> Result<Report, Failure> {
-    let folder = Path::new(&flags.source);
+    let folder = Path::new(&client.source);
     if folder.is_dir() {
-        return write_for_folder(flags, &compile_program(folder)?.1);
+        return write_for_folder(client, &compile_program(folder)?.1);
     }
     // Verify the description, because the generated client will sign calls based on it.
     let session = session()?;
-    let (object, _) = session.verified(&flags.source, CALL_TIMEOUT)?;
+    let (object, _) = session.verified(&client.source, CALL_TIMEOUT)?;
     write_client(
-        flags,
+        client,
         &object.description,
         &format!("at {}", session.format_address(&object.address)),
     )
 }
 
-pub(super) fn write_for_folder(
-    flags: &Client,
+pub(crate) fn write_for_folder(
+    client: &Client,
     description: &Description,
 ) -> Result<Report, Failure> {
     // Use a relative path, so that the generated file is the same in every checkout.
-    let relative_path = relative(&resolved(&flags.out), &resolved(flags.source.as_ref()));
-    write_client(flags, description, &format!("in the folder ./{}", relative_path.display()))
+    let relative_path = relative(&resolved(&client.out), &resolved(client.source.as_ref()));
+    write_client(client, description, &format!("in the folder ./{}", relative_path.display()))
 }
 
 /// Generates the client's file in `--out`, and copies the library there if necessary.
 ///
 /// `place` tells where the program came from, such as `at ADDRESS`. It goes into a `Source:`
 /// comment on the file's last line, by which a later run recognises a client of the same program.
-fn write_client(flags: &Client, description: &Description, place: &str) -> Result<Report, Failure> {
-    let (out, language) = (flags.out.as_path(), flags.language);
-    let library = flags.library.unwrap_or(if has_package(out, language) {
+fn write_client(
+    client: &Client,
+    description: &Description,
+    place: &str,
+) -> Result<Report, Failure> {
+    let (out, language) = (client.out.as_path(), client.language);
+    let library = client.library.unwrap_or(if has_package(out, language) {
         Library::Package
     } else {
         Library::Copy
@@ -63,7 +81,7 @@ fn write_client(flags: &Client, description: &Description, place: &str) -> Resul
         (out.join(&file), format!("{} {place}", description.name).escape_default().to_string());
     let label = if matches!(language, Language::Python) { "# Source: " } else { "// Source: " };
     if path.exists() {
-        confirm_replacing(&path, &code, (label, &source), flags.yes)?;
+        confirm_replacing(&path, &code, (label, &source), client.yes)?;
     }
     write(out, &file, format!("{code}{label}{source}\n"))?;
     if matches!(language, Language::Program) {

@@ -25,9 +25,9 @@ use smt_types::address::Hrp;
 const PRESENT: u8 = b'v';
 
 /// The readable name of an entry, and the type of its value, both decoded from the entry's key.
-pub(super) struct DecodedKey {
+pub struct DecodedKey {
     /// The name, such as `jobs[7]` or `jobs.by_due[[1500,7]]`.
-    pub(super) name: String,
+    pub name: String,
     content: Content,
 }
 
@@ -43,13 +43,14 @@ enum Content {
 
 impl DecodedKey {
     /// If `key` matches no field of the program, the raw key serves as the name.
-    pub(super) fn of(key: &[u8], description: &Description, hrp: Hrp) -> DecodedKey {
+    pub fn of(key: &[u8], description: &Description, hrp: Hrp) -> DecodedKey {
         let known =
             description.state.iter().find_map(|field| DecodedKey::in_field(field, key, hrp));
         known.unwrap_or_else(|| DecodedKey { name: raw(key), content: Content::Unknown })
     }
 
-    pub(super) fn show(&self, value: &[u8], hrp: Hrp) -> String {
+    /// Formats the value that is stored under this key, or its raw bytes if its type is unknown.
+    pub fn show(&self, value: &[u8], hrp: Hrp) -> String {
         match &self.content {
             Content::Data(of) => values::read(of, value, hrp).to_string(),
             Content::Key(of) => show_key(of, value, hrp).unwrap_or_else(|| raw(value)),
@@ -90,13 +91,13 @@ impl DecodedKey {
 }
 
 /// Returns the part of `key` after the field's name, or `None` if the key belongs to another field.
-pub(super) fn within<'a>(field: &Field, key: &'a [u8]) -> Option<&'a [u8]> {
+pub fn within<'a>(field: &Field, key: &'a [u8]) -> Option<&'a [u8]> {
     key.strip_prefix(field.name.as_bytes())?.strip_prefix(&[0])
 }
 
 /// Returns whether the state entry at `key` holds one of the field's values. The field's other
 /// entries are bookkeeping, such as its length or an index.
-pub(super) fn is_value(field: &Field, key: &[u8]) -> bool {
+pub(crate) fn is_value(field: &Field, key: &[u8]) -> bool {
     within(field, key).is_some_and(|rest| match field.kind {
         FieldKind::Plain | FieldKind::Value => true,
         FieldKind::List | FieldKind::Table => rest.first().is_some_and(|first| *first != INDEX),

@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 /// Returns the relative path from `folder` to `other`. Both must be absolute.
-pub(super) fn relative(folder: &Path, other: &Path) -> PathBuf {
+pub(crate) fn relative(folder: &Path, other: &Path) -> PathBuf {
     let common =
         folder.components().zip(other.components()).take_while(|(own, other)| own == other).count();
     let up = folder.components().skip(common).map(|_| Component::ParentDir);

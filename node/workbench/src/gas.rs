@@ -8,7 +8,6 @@
 //! An object that another object has created can share its creator's balance and rates.
 //! `GasInfo::sponsor` is the address that they belong to.
 
-use super::cli::SetRates;
 use super::operate::Signing;
 use super::purchase::{buy_missing_gas, gas_for};
 use super::registry::{bytes, call, check_owner};
@@ -39,7 +38,7 @@ type Lines = Vec<(&'static str, String)>;
 
 /// Returns how much gas a new object gets for `amount` of money, or the default gas if no amount is
 /// given. On a network without prices, it gets none.
-pub(super) fn initial_gas(session: &Session, amount: Option<Amount>) -> Result<u64, Failure> {
+pub fn initial_gas(session: &Session, amount: Option<Amount>) -> Result<u64, Failure> {
     match session.prices().map(|_| amount) {
         None | Some(Some(Amount::ZERO)) => Ok(0),
         Some(None) => Ok(FIRST_GAS),
@@ -48,20 +47,22 @@ pub(super) fn initial_gas(session: &Session, amount: Option<Amount>) -> Result<u
     }
 }
 
-pub(super) fn priced(session: &Session, gas: u64) -> String {
+/// Formats an amount of gas, with its price if the network has prices.
+pub fn priced(session: &Session, gas: u64) -> String {
     let price =
         session.price_of_gas(gas).map(|price| format!(", worth {price}")).unwrap_or_default();
     format!("{gas} gas{price}")
 }
 
-pub(super) fn labelled(all: impl IntoIterator<Item = (&'static str, String)>) -> String {
+/// Formats lines of text behind a column of labels.
+pub fn labelled(all: impl IntoIterator<Item = (&'static str, String)>) -> String {
     lines(all.into_iter().map(|(label, text)| format!("{label:8} {text}")))
 }
 
 /// Returns the first two lines of `describe`, which give an object's gas and how many calls that
 /// pays for, together with the full JSON. Both are empty if the network has no prices or the node
 /// does not answer.
-pub(super) fn summary(session: &Session, object: &Address) -> (Lines, Value) {
+pub fn summary(session: &Session, object: &Address) -> (Lines, Value) {
     let known = session.prices().and_then(|_| session.find(&session.format_address(object)).ok());
     let (mut lines, json) =
         known.and_then(|known| describe(session, object, Some(&known)).ok()).unwrap_or_default();
@@ -71,7 +72,7 @@ pub(super) fn summary(session: &Session, object: &Address) -> (Lines, Value) {
 
 /// Describes the gas of `holder` for `object show`, as lines of text and as JSON. The network must
 /// have prices. `object` is `None` if the holder is a key.
-pub(super) fn describe(
+pub(crate) fn describe(
     session: &Session,
     holder: &Address,
     object: Option<&FoundObject>,
@@ -199,7 +200,7 @@ fn refill_advice(session: &Session, info: &GasInfo) -> String {
 
 /// Returns a warning if the object might not pay for the signer's call. A simulation does not check
 /// this, and nodes do not reveal who is a member.
-pub(super) fn warning(
+pub fn warning(
     session: &Session,
     signer: &Signing,
     object: &FoundObject,
@@ -221,7 +222,7 @@ pub(super) fn warning(
 
 /// If a call has failed because the object did not pay for it, replaces the node's general advice
 /// with commands for this object.
-pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) -> Failure {
+pub fn advise(session: &Session, object: &Address, mut failure: Failure) -> Failure {
     let is_unpaid =
         [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word());
     // `refused` marks an error from the program itself, which is free to use the same error kinds.
@@ -250,26 +251,29 @@ fn rates_text(Rates { member, guests }: Rates) -> String {
     format!("{member} gas a second for each member, and {guests} for all guests together")
 }
 
-pub(super) fn change_rates(
+/// Sets the rates of the object `name`. A rate of `None` stays as it is.
+pub fn change_rates(
     session: &Session,
     signer: &Signing,
-    flags: &SetRates,
+    name: &str,
+    (member, guests): (Option<u64>, Option<u64>),
+    yes: bool,
 ) -> Result<Report, Failure> {
     session.need_prices()?;
-    let object = session.find(&flags.object)?;
+    let object = session.find(name)?;
     if object.info.program.is_none() {
         return Err(usage("a built-in object has fixed rates"));
     }
     check_owner(session, signer, &object)?;
     let old = session.gas(&object.address)?;
     let rates = Rates {
-        member: flags.member.unwrap_or(old.member_rate.0),
-        guests: flags.guests.unwrap_or(old.guests_rate.0),
+        member: member.unwrap_or(old.member_rate.0),
+        guests: guests.unwrap_or(old.guests_rate.0),
     };
     let text = rates_text(rates);
     let question =
         format!("The object is sealed, so its rates can never be lowered. Let it spend {text}?");
-    buy_missing_gas(session, signer, (object.info.sealed.then_some(question.as_str()), flags.yes))?;
+    buy_missing_gas(session, signer, (object.info.sealed.then_some(question.as_str()), yes))?;
     set_rates(session, signer, &object.address, rates)?;
     let json =
         json!({ "member_rate": Decimal(rates.member), "guests_rate": Decimal(rates.guests) });
@@ -278,7 +282,7 @@ pub(super) fn change_rates(
 
 /// Sets the rates at which an object pays for its callers. Does nothing on a network without
 /// prices.
-pub(super) fn set_rates(
+pub(crate) fn set_rates(
     session: &Session,
     signer: &Signing,
     object: &Address,
@@ -297,14 +301,14 @@ pub(super) fn set_rates(
 
 /// Returns whether releasing the gas of a key or an object would pay back more than the release
 /// costs in fees. Gas that an object shares with its creator does not count.
-pub(super) fn is_worth_releasing(session: &Session, holder: &Address) -> Result<bool, Failure> {
+pub(crate) fn is_worth_releasing(session: &Session, holder: &Address) -> Result<bool, Failure> {
     let is_worth = |info: GasInfo| info.sponsor == info.address && info.balance.0 > 2 * FEE_GAS;
     session.prices().map_or(Ok(false), |_| session.gas(holder).map(is_worth))
 }
 
 /// Warns if an object currently spends its creator's gas. This is called before the object is
 /// sealed or given to a new owner, because it needs gas of its own afterwards.
-pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), Failure> {
+pub(crate) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), Failure> {
     let GasInfo { address, sponsor, .. } = session.gas(object)?;
     if sponsor != address {
         say(&format!(

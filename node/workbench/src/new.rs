@@ -3,10 +3,9 @@
 //! A standalone program gets its own copy of the SDK. Inside a Cargo workspace, the program becomes
 //! a member and all members share one SDK, because cargo refuses two packages with the same name.
 
-use super::cli::Template;
 use super::files::relative;
 use super::session::usage;
-use super::template::{sources, write};
+use super::template::{Template, sources, write};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report};
@@ -34,7 +33,8 @@ struct Workspace {
     dependencies: toml::Table,
 }
 
-pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failure> {
+/// Creates a program from a template. The folder's name becomes that of the program.
+pub fn create(folder: &Path, template: Template) -> Result<Report, Failure> {
     let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let is_good = name.starts_with(|first: char| first.is_ascii_alphabetic())
         && name

@@ -1,36 +1,30 @@
-//! Chooses the key that signs for the `object` commands, and submits operations with that key.
+//! Submits operations with the user's key.
 //!
 //! Each call has a [request id](smt_wallet::ids). So its answer is verified, and repeating an
 //! interrupted command continues the call instead of making a second one.
 //!
-//! On a development network, the default signer is the *key for objects*, an unencrypted key that
-//! the wallet creates for this purpose only.
-//!
-//! `Signer` holds the flags that select a key, and `Signing` holds the loaded key.
+//! A [`Signer`] selects a key, and a [`Signing`] holds the loaded key.
 
-use super::cli::Signer;
 use super::session::{Session, usage};
-use crate::wallet::commands::signing_key;
+use super::signer::Signer;
 use serde_json::json;
 use smt_api::methods::{GetTime, MethodDef as _};
 use smt_api::schema::ShardTime;
-use smt_base::durable;
 use smt_base::output::{Exit, Failure, Reported as _, one_line, say};
 use smt_client::blocking::block_on;
 use smt_client::{Connection, Error, Key, Outcome, SharedObject, Simulation};
-use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Digest, RequestId};
 use smt_wallet::attempt_failure;
 use smt_wallet::ids::{CALL, Once, Request};
 use smt_wallet::keyring::Keyring;
 use smt_wallet::network::Network;
-use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use smt_wallet::secret::PassphraseSource;
+use std::path::PathBuf;
 use std::time::Duration;
 
-pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(30);
+/// The usual time limit for one call.
+pub const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The time limit for all the calls that upload one compiled program.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(180);
@@ -38,35 +32,37 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(180);
 /// How far a shard's time may lag behind ours, in microseconds, before we doubt the endpoint.
 const DOUBTFUL_LAG_US: u64 = 60_000_000;
 
-const KEY_FILE: &str = "objects.key";
-
+/// A call of an object's method, before it is signed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Call<'a> {
-    pub(super) object: Address,
+pub struct Call<'a> {
+    /// The object to call.
+    pub object: Address,
     /// The method's name, for the list of open ids.
-    pub(super) name: &'a str,
-    pub(super) method: u32,
+    pub name: &'a str,
+    /// The method's id.
+    pub method: u32,
     /// The arguments, as a CBOR array.
-    pub(super) arguments: &'a [u8],
+    pub arguments: &'a [u8],
 }
 
 impl Call<'_> {
     /// Returns how the description of any call of the method `name` begins.
-    pub(super) fn start(name: &str) -> String {
+    pub fn start(name: &str) -> String {
         format!("{CALL}{name} of ")
     }
 }
 
 /// A key that signs operations, with the connection that submits them.
 #[derive(Debug)]
-pub(super) struct Signing {
-    pub(super) key: SecretKey,
+pub struct Signing {
+    /// The secret key.
+    pub key: SecretKey,
     /// The other keys that the user can name.
-    pub(super) keyring: Keyring,
+    pub keyring: Keyring,
     /// Where to get the passphrase of the wallet's own key, which pays for storage and gas if the
     /// signing key has too little money. This is set only when the signing key is the key for
     /// objects.
-    pub(super) fallback_passphrase: Option<PassphraseSource>,
+    pub(crate) fallback_passphrase: Option<PassphraseSource>,
     connection: Connection,
     network: Network,
     /// How messages to the user refer to the key.
@@ -75,31 +71,10 @@ pub(super) struct Signing {
     announced: std::sync::Once,
 }
 
-impl Signer {
-    /// Loads the key that the flags name, or else the wallet's only key.
-    ///
-    /// No recovery phrase restores the key for objects, so it must not own anything outside
-    /// development networks.
-    pub(crate) fn key(&self, keyring: &Keyring) -> Result<SecretKey, Failure> {
-        if self.is_key_for_objects(keyring.hrp) {
-            return key_for_objects(&keyring.wallet_dir);
-        }
-        signing_key(keyring, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
-    }
-
-    pub(super) fn would_create_key(&self, dir: &Path, hrp: Hrp) -> bool {
-        self.is_key_for_objects(hrp) && !dir.join(KEY_FILE).exists()
-    }
-
-    fn is_key_for_objects(&self, hrp: Hrp) -> bool {
-        self.from.is_none() && self.key_file.is_none() && hrp == Hrp::Dev
-    }
-}
-
 impl Signing {
     /// Loads the key that `signer` selects from the wallet at `dir`. A closed network restricts who
     /// can read what, so there this also logs the session in with the key.
-    pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
+    pub fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
         let connection = session.remote.connection().map_err(failure)?;
         let (hrp, keyring) = (network.hrp(), Keyring::new(&dir, network.genesis()));
@@ -128,19 +103,19 @@ impl Signing {
     }
 
     /// Makes the key pay for its calls with its own gas, instead of the object's.
-    pub(super) fn with_own_gas(self) -> Signing {
+    pub fn with_own_gas(self) -> Signing {
         Signing { connection: self.connection.with_own_gas(), ..self }
     }
 
     /// Tells the user, once per command, which key signs. The key for objects needs no passphrase,
     /// so the user would otherwise not notice.
-    pub(super) fn announce(&self, what: &str) {
+    pub fn announce(&self, what: &str) {
         self.announced
             .call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
     }
 
     /// Makes a call as one step of a command, and waits for its verified outcome.
-    pub(super) fn operate(&self, call: Call<'_>) -> Result<Outcome, Failure> {
+    pub(crate) fn operate(&self, call: Call<'_>) -> Result<Outcome, Failure> {
         let request = self.begin(call, &Once::default())?;
         match self.attempt(call, &request, CALL_TIMEOUT) {
             Ok(outcome) => request.note().map(|()| outcome),
@@ -148,7 +123,9 @@ impl Signing {
         }
     }
 
-    pub(super) fn begin(&self, call: Call<'_>, once: &Once) -> Result<Request, Failure> {
+    /// Chooses a call's request id: the one that the user has given, that of an equal call that is
+    /// still open, or a new one.
+    pub fn begin(&self, call: Call<'_>, once: &Once) -> Result<Request, Failure> {
         let (object, arguments) = (self.address(call.object), blake3::hash(call.arguments));
         let terms = format!("{}{object}, arguments {arguments:.32}", Call::start(call.name));
         Request::begin(&self.network, &self.key.public().address(), terms, once, || {
@@ -177,7 +154,7 @@ impl Signing {
 
     /// Makes a call under the request's id, and waits for its verified outcome. Pass a failure on
     /// to [`failed`].
-    pub(super) fn attempt(
+    pub fn attempt(
         &self,
         call: Call<'_>,
         request: &Request,
@@ -199,14 +176,14 @@ impl Signing {
     }
 
     /// Asks the node what a call by this key would answer and cost. The answer is not verified.
-    pub(super) fn simulate(&self, call: Call<'_>) -> Result<Simulation<Vec<u8>>, Failure> {
+    pub fn simulate(&self, call: Call<'_>) -> Result<Simulation<Vec<u8>>, Failure> {
         let object = self.object(call.object, CALL_TIMEOUT);
         block_on(object.simulate_cbor(call.method, call.arguments)).map_err(failure)
     }
 
     /// Uploads the compiled program `module` to a registry, unless it is published already. Returns
     /// the program's hash. The upload needs no ids, because repeating any of its steps is harmless.
-    pub(super) fn publish(&self, registry: &Address, module: &[u8]) -> Result<Digest, Failure> {
+    pub(crate) fn publish(&self, registry: &Address, module: &[u8]) -> Result<Digest, Failure> {
         let (connection, registry) =
             (self.connection.with_timeout(UPLOAD_TIMEOUT), self.address(*registry));
         let signer = Key::from(self.key.clone());
@@ -229,7 +206,7 @@ impl Signing {
 
 /// Ends a command whose call has failed, as [`Request::failed`] does. A call cannot be cancelled,
 /// so the advice is to let it expire.
-pub(super) fn failed(request: Request, failure: Failure) -> Failure {
+pub fn failed(request: Request, failure: Failure) -> Failure {
     let advice = match request.path() {
         _ if failure.kind != "too_old" => {
             "It runs at most once, and expires five minutes after its id was made".to_owned()
@@ -246,7 +223,7 @@ pub(super) fn failed(request: Request, failure: Failure) -> Failure {
 
 /// Closes the id of a step that has failed for good, without waiting for the command's output. The
 /// command may go on, and an open id would give its next equal step the same failure.
-pub(super) fn closed(mut failure: Failure) -> Failure {
+pub(crate) fn closed(mut failure: Failure) -> Failure {
     drop(failure.reported.take().map(|request| request.note()));
     failure
 }
@@ -264,21 +241,4 @@ fn failure(error: Error) -> Failure {
         || (!error.refused && error.details.contains_key("retry_after_ms"));
     let exit = if is_temporary { Exit::Unfinished } else { Exit::Failed };
     Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused)
-}
-
-fn key_for_objects(dir: &Path) -> Result<SecretKey, Failure> {
-    let path = dir.join(KEY_FILE);
-    if !path.exists() {
-        let seed = hex::encode(Seed::generate()?.as_bytes());
-        match durable::make_dir(dir).and_then(|()| durable::create(&path, seed.as_bytes())) {
-            Ok(()) => say(&format!(
-                "A new key signs your operations: {}. Its holder owns the objects that you create.",
-                path.display()
-            )),
-            // Another command has created the key at the same time.
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            Err(error) => return Err(Failure::file(&path, &error)),
-        }
-    }
-    Ok(SecretKey::from_seed(*read_seed(&path)?.as_bytes()))
 }

@@ -2,25 +2,26 @@
 //!
 //! This transfer of ownership is unrelated to the hand-over between committees.
 
-use super::cli::{FIRST_UNITS, HandOver};
 use super::operate::Signing;
+use super::publish::FIRST_UNITS;
 use super::purchase::{Supplies, buy_missing};
 use super::registry::{bytes, call_at, check_owner};
 use super::session::{Session, usage};
 use super::{gas, storage};
-use crate::wallet::commands::account_of;
 use serde_json::json;
 use smt_base::output::{Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_cost, units_for};
 use smt_types::{Address, Digest};
 
-pub(super) fn hand_over(
+/// Makes `owner` the owner of the object `name`. Asks the user first, unless `yes` is set.
+pub fn hand_over(
     session: &Session,
     signer: &Signing,
-    flags: &HandOver,
+    name: &str,
+    owner: Address,
+    yes: bool,
 ) -> Result<Report, Failure> {
-    let owner = account_of(&signer.keyring, &flags.owner)?;
-    let (object, effect) = confirm_hand_over(session, signer, &flags.object, &owner, flags.yes)?;
+    let (object, effect) = confirm_hand_over(session, signer, name, &owner, yes)?;
     let arguments = (bytes(&object.0), bytes(&owner.0));
     call_at(session.registry_for(&object), signer, RegistryMethod::HandOver, &arguments)?;
     Ok(Report::new(
@@ -34,7 +35,7 @@ pub(super) fn hand_over(
 
 /// Asks for confirmation before an object changes its owner, and buys the storage and gas that the
 /// hand-over needs. Returns the object's address and the message to print afterwards.
-pub(super) fn confirm_hand_over(
+pub fn confirm_hand_over(
     session: &Session,
     signer: &Signing,
     name: &str,

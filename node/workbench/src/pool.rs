@@ -5,15 +5,12 @@
 //!
 //! Each step first checks what is missing, so repeating an interrupted command continues the work.
 
-use super::cli::Signer;
 use super::operate::{Call, Signing};
 use super::publish::{publication_needs, upload};
 use super::purchase::{Supplies, buy_missing, buy_missing_gas};
 use super::registry::{bytes, call, encode};
 use super::session::{Session, usage};
-use crate::wallet::choice::Choice;
-use crate::wallet::cli::Payer;
-use crate::wallet::cli::private::{CreatePool, Unshield};
+use super::signer::Signer;
 use smt_api::methods;
 use smt_api::schema::{Faucet, ReadMode, ReadObject, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::{Decimal, HexBytes};
@@ -32,40 +29,36 @@ use std::path::Path;
 
 /// Loads the key that `--gas-from` names, asks the user to confirm it, and buys the gas that it
 /// lacks in the pool's shard.
-pub(super) fn buy_gas(
-    choice: &Choice,
+pub fn buy_gas(
+    wallet_dir: &Path,
     node: &Node,
     pool: &NetworkPool,
-    flags: &Unshield,
+    signer: &Signer,
+    yes: bool,
 ) -> Result<SecretKey, Failure> {
-    let session = &Session::open(node.remote().clone(), choice)?.near(pool.address);
-    let (from, passphrase) = (flags.gas_from.clone(), flags.payer.passphrase.clone());
-    let signer = Signing::of(choice.dir()?, session, &Signer { from, key_file: None, passphrase })?;
-    buy_missing_gas(session, &signer, (Some("Link the withdrawal to this key?"), flags.yes))?;
+    let session = &Session::open(node.remote().clone(), Some(wallet_dir))?.near(pool.address);
+    let signer = Signing::of(wallet_dir.to_owned(), session, signer)?;
+    buy_missing_gas(session, &signer, (Some("Link the withdrawal to this key?"), yes))?;
     Ok(signer.key)
 }
 
-/// Without `flags`, this creates the pool of a development network, at no cost to the user.
+/// Creates the pool with the proving key in `key_file`. `payer` is the key that pays, and whether
+/// it pays without asking. Without a payer, this creates the pool of a development network, at no
+/// cost to the user.
 ///
 /// # Errors
 /// The file is not the key that the genesis names, or any error of `object publish`.
-pub(super) fn create_pool(
-    choice: &Choice,
+pub fn create_pool(
+    wallet_dir: &Path,
     node: &Node,
     pool: &NetworkPool,
-    flags: Option<&CreatePool>,
+    key_file: Option<&Path>,
+    payer: Option<(&Signer, bool)>,
 ) -> Result<(), Failure> {
-    let key = read_key(pool, flags.and_then(|flags| flags.file.as_deref()))?;
-    let session = &Session::open(node.remote().clone(), choice)?.near(pool.address);
-    let (signer, yes) = match flags {
-        Some(CreatePool { payer: Payer { from, key_file, passphrase }, yes, .. }) => {
-            let signer = Signer {
-                from: from.clone(),
-                key_file: key_file.clone(),
-                passphrase: passphrase.clone(),
-            };
-            (Signing::of(choice.dir()?, session, &signer)?, *yes)
-        }
+    let key = read_key(pool, key_file)?;
+    let session = &Session::open(node.remote().clone(), Some(wallet_dir))?.near(pool.address);
+    let (signer, yes) = match payer {
+        Some((signer, yes)) => (Signing::of(wallet_dir.to_owned(), session, signer)?, yes),
         None => (funded_by_faucet(session, node)?, true),
     };
     let is_new = !pool.exists(node)?;

@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 /// The kind of failure if the user has not agreed to an upgrade.
-pub(super) const NOT_CONFIRMED: &str = "not_confirmed";
+pub const NOT_CONFIRMED: &str = "not_confirmed";
 
 /// The maximum fuel that one entry of the shard's log spends on an upgrade. An upgrade converts the
 /// state in steps, and one log entry runs four of them.
@@ -35,24 +35,24 @@ const DOWNLOAD_UNITS: u32 = 1 << 15;
 type State = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// An upgrade that was tried out on a copy of the state.
-pub(super) struct Preview {
+pub struct Preview {
     /// A description of the changes, for the user.
-    pub(super) text: String,
+    pub text: String,
     /// The lines of `text` about changes that affect clients written for the old program.
     remarks: Vec<String>,
     /// Whether the upgrade may delete entries.
     deletes: bool,
     /// The extra storage that the upgrade needs while it runs, in bytes. It covers all entries that
     /// are written, and the backup of the old state that is kept until a conversion has succeeded.
-    pub(super) growth_bytes: u64,
+    pub(crate) growth_bytes: u64,
     /// An amount of gas that is certainly enough to convert the state, or 0 if no conversion is
     /// needed.
-    pub(super) gas: u64,
+    pub(crate) gas: u64,
 }
 
 /// Previews an upgrade, and prints what changes for existing clients. If the upgrade may delete
 /// entries, this lists them and asks for confirmation, unless `yes` is set.
-pub(super) fn confirm_upgrade(
+pub fn confirm_upgrade(
     session: &Session,
     object: &Address,
     module: &[u8],
@@ -73,7 +73,7 @@ pub(super) fn confirm_upgrade(
 }
 
 /// Prints what removing an object would delete, and returns the question to ask the user.
-pub(super) fn removal(session: &Session, object: &Address) -> Result<String, Failure> {
+pub fn removal(session: &Session, object: &Address) -> Result<String, Failure> {
     let address = session.format_address(object);
     let (FoundObject { description, .. }, _) = session.verified(&address, CALL_TIMEOUT)?;
     let (before, nothing) = (state(session, object)?, State::new());
@@ -90,7 +90,7 @@ pub(super) fn removal(session: &Session, object: &Address) -> Result<String, Fai
 /// Upgrades a local copy of an object's state to `module`, as the network would. Returns the
 /// changes, and estimates of the storage and gas that they need. Fails if the new program is
 /// incompatible with the old one, or if converting the state fails.
-pub(super) fn upgrade(
+pub(crate) fn upgrade(
     session: &Session,
     object: &Address,
     module: &[u8],

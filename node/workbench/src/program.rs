@@ -32,7 +32,7 @@ impl Session {
     ///
     /// A new or upgraded object appears in signed state only with the next cut, so this retries for
     /// up to `timeout`.
-    pub(super) fn verified(
+    pub fn verified(
         &self,
         name: &str,
         timeout: Duration,
@@ -96,7 +96,7 @@ impl Session {
     }
 
     /// Fetches a program's module from the shard of `object`, and verifies its hash.
-    pub(super) fn module(&self, program: Digest, object: &Address) -> Result<Vec<u8>, Failure> {
+    pub fn module(&self, program: Digest, object: &Address) -> Result<Vec<u8>, Failure> {
         let object = Some(AddressText(self.format_address(object)));
         let module = self
             .remote
@@ -112,6 +112,6 @@ impl Session {
     }
 }
 
-pub(super) fn description_of(module: &[u8]) -> Result<Description, Failure> {
+pub(crate) fn description_of(module: &[u8]) -> Result<Description, Failure> {
     describe(module).map_err(|failure| Failure::foreign(Exit::Failed, &failure.kind, &failure.text))
 }

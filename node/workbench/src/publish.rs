@@ -8,7 +8,6 @@
 //! price, and the flag `--yes`, which skips the confirmation.
 
 use super::build::compile_program;
-use super::cli::{Create, FIRST_UNITS, FirstSupplies, Publish};
 use super::gas;
 use super::operate::{CALL_TIMEOUT, Signing};
 use super::preview::{self, Preview};
@@ -24,30 +23,47 @@ use smt_ledger::objects::{
     MAX_MODULE_BYTES, NO_ARGUMENTS, Plain, RegistryMethod, Type, program_cost, program_hash,
     units_for,
 };
+use smt_types::Amount;
 use smt_types::address::Hrp;
 use smt_types::gas::LEAST_GAS;
 use smt_types::{Address, Digest};
+use std::path::Path;
 use std::time::{Duration, Instant};
+
+/// The default storage of a new object, in units of 64 KiB. That is 1 MiB, or about 1,500 small
+/// entries.
+pub const FIRST_UNITS: u32 = 16;
+
+/// The storage and the gas that the user has asked for a new object. `None` means the default.
+#[derive(Clone, Copy, Debug)]
+pub struct FirstSupplies {
+    /// Storage, in units of 64 KiB.
+    pub units: Option<u32>,
+    /// The money to spend on gas.
+    pub gas_money: Option<Amount>,
+}
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 const UPGRADE_TIMEOUT: Duration = Duration::from_secs(600);
 
-pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Result<Report, Failure> {
-    let module = if flags.program.is_dir() {
-        compile_program(&flags.program)?.0
+/// Publishes a program from its folder or its module. Upgrades `object` to it, or without one
+/// creates an object and passes `arguments` to its `init`.
+pub fn run(
+    session: &Session,
+    signer: &Signing,
+    (program, arguments): (&Path, &[String]),
+    object: Option<&str>,
+    supplies: FirstSupplies,
+    yes: bool,
+) -> Result<Report, Failure> {
+    let module = if program.is_dir() {
+        compile_program(program)?.0
     } else {
-        durable::read(&flags.program, MAX_MODULE_BYTES)
-            .map_err(|error| Failure::file(&flags.program, &error))?
+        durable::read(program, MAX_MODULE_BYTES).map_err(|error| Failure::file(program, &error))?
     };
-    let Some(object) = &flags.upgrade else {
-        return create_from(
-            session,
-            signer,
-            (&module, &flags.arguments),
-            &flags.supplies,
-            flags.yes,
-        );
+    let Some(object) = object else {
+        return create_from(session, signer, (&module, arguments), supplies, yes);
     };
     let object = session.find(object)?;
     check_owner(session, signer, &object)?;
@@ -65,7 +81,7 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
         signer,
         (&object.address, &module),
         &preview,
-        (Some("Upgrade the object?"), flags.yes),
+        (Some("Upgrade the object?"), yes),
     )?;
     upgrade(session, signer, &object.address, program)?;
     let address = session.format_address(&object.address);
@@ -77,7 +93,7 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
 
 /// Publishes a program for an upgrade, and gives the object any storage and gas that it lacks
 /// according to `preview`, a local trial of the upgrade. Returns the program's hash.
-pub(super) fn prepare_upgrade(
+pub fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
     (object, module): (&Address, &[u8]),
@@ -108,7 +124,7 @@ pub(super) fn prepare_upgrade(
 /// The first result is the module if the signer still has to publish it. The second is the number
 /// of bytes that the program takes from an object's quota, which is 0 unless another key has
 /// published it.
-pub(super) fn publication_needs<'a>(
+pub(crate) fn publication_needs<'a>(
     session: &Session,
     signer: &Signing,
     module: &'a [u8],
@@ -133,7 +149,7 @@ pub(super) fn publication_needs<'a>(
 
 /// Publishes `module` in the registry. Does nothing for `None`, which `publication_needs` returns
 /// for a program that is already published.
-pub(super) fn upload(
+pub(crate) fn upload(
     session: &Session,
     signer: &Signing,
     module: Option<&[u8]>,
@@ -143,22 +159,25 @@ pub(super) fn upload(
     signer.publish(&session.registry(), module).map(drop)
 }
 
-pub(super) fn create(
+/// Creates another object that runs the published program with the hash `program`.
+pub fn create(
     session: &Session,
     signer: &Signing,
-    flags: &Create,
+    (program, arguments): (&str, &[String]),
+    supplies: FirstSupplies,
+    yes: bool,
 ) -> Result<Report, Failure> {
-    let program = Digest::from_hex(&flags.program)
-        .ok_or_else(|| usage("a program is named by 64 hex digits"))?;
+    let program =
+        Digest::from_hex(program).ok_or_else(|| usage("a program is named by 64 hex digits"))?;
     let module = session.module(program, &session.registry())?;
-    create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes)
+    create_from(session, signer, (&module, arguments), supplies, yes)
 }
 
 fn create_from(
     session: &Session,
     signer: &Signing,
     (module, arguments): (&[u8], &[String]),
-    FirstSupplies { units, gas_money: gas }: &FirstSupplies,
+    FirstSupplies { units, gas_money: gas }: FirstSupplies,
     yes: bool,
 ) -> Result<Report, Failure> {
     let arguments = init_arguments(session, module, arguments)?;
@@ -167,7 +186,7 @@ fn create_from(
              network.");
     }
     let supplies =
-        Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::initial_gas(session, *gas)? };
+        Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::initial_gas(session, gas)? };
     let object = deploy(session, signer, (module, &arguments), supplies, (None, yes))?;
     let (address, program) = (session.format_address(&object), program_hash(module).to_string());
     let (gas_lines, gas) = gas::summary(session, &object);
@@ -181,7 +200,7 @@ fn create_from(
 
 /// Validates a module, and encodes the command-line arguments for its `init`. Callers do this
 /// before buying anything, so that a mistake costs no money.
-pub(super) fn init_arguments(
+pub fn init_arguments(
     session: &Session,
     module: &[u8],
     given: &[String],
@@ -202,7 +221,7 @@ pub(super) fn init_arguments(
 /// Creates an object with the storage and gas in `supplies`. It first buys what is missing, and
 /// publishes the program if necessary. An object that has to pay for its program gets extra units
 /// for that.
-pub(super) fn deploy(
+pub fn deploy(
     session: &Session,
     signer: &Signing,
     (module, arguments): (&[u8], &[u8]),
@@ -299,7 +318,7 @@ fn check_created(
 }
 
 /// Upgrades an object and waits until that is done.
-pub(super) fn upgrade(
+pub fn upgrade(
     session: &Session,
     signer: &Signing,
     object: &Address,

@@ -13,9 +13,10 @@
 use super::operate::{CALL_TIMEOUT, Signing, closed};
 use super::registry::{bytes, call};
 use super::session::{Session, usage};
-use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
+use serde_json::Value;
 use smt_api::error::ErrorKind;
-use smt_base::output::{Exit, Failure, Reported, confirm, say};
+use smt_base::output::{Exit, Failure, Report, Reported, confirm, say};
+use smt_client::Stage;
 use smt_ledger::objects::{
     MAX_MEMO_UNITS, RegistryMethod, funding_memo, gas_memo, price_of, program_cost, units_for,
 };
@@ -24,8 +25,11 @@ use smt_types::crypto::SecretKey;
 use smt_types::gas::{CALL_GAS, LEAST_GAS};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount};
+use smt_wallet::defaults::{only_key, signing_key};
 use smt_wallet::ids::{Once, open_ids};
 use smt_wallet::send::Terms;
+use smt_wallet::send::{Sender, failed};
+use smt_wallet::silence;
 
 /// The gas that a key needs for the calls of one command, not counting an upload. A call is
 /// accepted only if the key has at least `CALL_GAS` left, so that amount is included as a reserve
@@ -35,22 +39,24 @@ const COMMAND_GAS: u64 = CALL_GAS + 16_000_000;
 /// The gas for uploading and compiling one byte of a program's WebAssembly module, rounded up.
 const MODULE_BYTE_GAS: u64 = 200;
 
-pub(super) fn units(count: u32) -> String {
+pub(crate) fn units(count: u32) -> String {
     let kib = u64::from(count).saturating_mul(UNIT_BYTES >> 10);
     format!("{count} {} ({kib} KiB)", if count == 1 { "unit" } else { "units" })
 }
 
 /// The storage units and the gas that a key passes on to an object.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Supplies {
-    pub(super) units: u32,
-    pub(super) gas: u64,
+pub struct Supplies {
+    /// Storage, in units of 64 KiB.
+    pub units: u32,
+    /// The amount of gas.
+    pub gas: u64,
 }
 
 impl Supplies {
     /// Moves the units and the gas from the signer's key to `object`. Does nothing on a network
     /// without prices.
-    pub(super) fn transfer_to(
+    pub(crate) fn transfer_to(
         self,
         session: &Session,
         signer: &Signing,
@@ -73,7 +79,7 @@ impl Supplies {
 /// The key needs gas for its own calls, storage for the compiled program in `upload`, and the
 /// `supplies` that it will pass on to an object. `question` is the command's own request for
 /// confirmation, and is asked even if there is nothing to pay. `yes` skips all questions.
-pub(super) fn buy_missing(
+pub(crate) fn buy_missing(
     session: &Session,
     signer: &Signing,
     (upload, supplies): (Option<&[u8]>, Supplies),
@@ -115,7 +121,9 @@ pub(super) fn buy_missing(
     Ok(())
 }
 
-pub(super) fn buy_missing_gas(
+/// Buys the gas that the signing key lacks for a call in the session's shard. `ask` is a question
+/// for the user, and whether to go on without asking.
+pub fn buy_missing_gas(
     session: &Session,
     signer: &Signing,
     ask: (Option<&str>, bool),
@@ -125,22 +133,22 @@ pub(super) fn buy_missing_gas(
 
 /// The payments that buy storage and gas for a key or an object.
 #[derive(Debug)]
-pub(super) struct Purchase {
+pub(crate) struct Purchase {
     /// The key or object that receives the storage and gas.
     holder: Address,
     /// The deposit to pay for storage, and the quota's size in units afterwards.
-    pub(super) storage: Option<(Amount, u32)>,
+    pub(crate) storage: Option<(Amount, u32)>,
     /// The amount that is spent on gas.
-    pub(super) gas: Option<Amount>,
+    pub(crate) gas: Option<Amount>,
 }
 
 impl Purchase {
-    pub(super) fn new(holder: Address) -> Purchase {
+    pub(crate) fn new(holder: Address) -> Purchase {
         Purchase { holder, storage: None, gas: None }
     }
 
     /// Adds the units that the quota needs to reach `target`, and tells the user their price.
-    pub(super) fn add_storage(&mut self, session: &Session, target: u32) -> Result<(), Failure> {
+    pub(crate) fn add_storage(&mut self, session: &Session, target: u32) -> Result<(), Failure> {
         let (prices, quota) = (session.need_prices()?, session.quota(&self.holder)?);
         let missing = target.saturating_sub(quota.units);
         if missing == 0 {
@@ -169,7 +177,7 @@ impl Purchase {
     }
 
     /// Adds the gas that `amount` buys, and tells the user how much gas that is.
-    pub(super) fn add_gas(&mut self, session: &Session, amount: Amount) -> Result<(), Failure> {
+    pub(crate) fn add_gas(&mut self, session: &Session, amount: Amount) -> Result<(), Failure> {
         let gas = gas_for(session, amount, session.gas(&self.holder)?.balance.0)?;
         say(&format!(
             "Buying {gas} gas costs {amount}. The payment's fee is {}.",
@@ -185,7 +193,7 @@ impl Purchase {
     /// Returns a handle to the payment for gas, if there is such a payment. The caller must call
     /// `note` on the handle to close the payment's id. Until then, an identical
     /// purchase continues that payment instead of paying again.
-    pub(super) fn make(
+    pub(crate) fn make(
         &self,
         session: &Session,
         signer: &Signing,
@@ -219,7 +227,7 @@ impl Purchase {
                 open.iter().all(|(_, open)| *open != terms(payment).describe(network))
             };
             let due = with_fees(session, storage.iter().chain(&gas).filter(is_new));
-            Ok(balance_of(&session.remote, &session.format_address(payer))? >= due)
+            Ok(session.remote.balance(&session.format_address(payer))? >= due)
         };
         let is_covered = can_pay(&signer.key.public().address())?;
         let fallback = if is_covered { None } else { fallback_payer(signer, can_pay)? };
@@ -228,9 +236,8 @@ impl Purchase {
         }
         let key = fallback.as_ref().unwrap_or(&signer.key);
         let buy = |payment: (Amount, String)| {
-            let request = (&terms(&payment), &Once::default());
-            match pay(network, &session.remote, key, request, CALL_TIMEOUT) {
-                Ok((paid, _)) => Ok(paid.reported),
+            match pay(session, key, &terms(&payment)) {
+                Ok(paid) => Ok(paid.reported),
                 // Somebody else has bought the units meanwhile, so the registry returns the
                 // deposit. This counts as success.
                 Err(mut refused) if refused.kind == "already_funded" => Ok(refused.reported.take()),
@@ -280,9 +287,22 @@ impl Purchase {
     }
 }
 
+/// Pays the registry, and waits for its answer. The report is empty, and serves only to close the
+/// payment's id. Until then, equal terms continue this payment.
+fn pay(session: &Session, key: &SecretKey, terms: &Terms) -> Result<Report, Failure> {
+    let (network, payer) = (session.pinned()?, key.public().address());
+    silence::warn(network, &session.remote, &payer, &terms.payee);
+    let sender = Sender::new(&session.remote, network, payer, CALL_TIMEOUT)?;
+    let request = sender.begin(terms.describe(network), &Once::default())?;
+    match sender.pay(key, &request, terms, |paid| terms.are_met_by(paid), Stage::Credited) {
+        Ok(_) => Ok(request.answered(Report::new("", Value::Null))),
+        Err(failure) => Err(failed(request, failure)),
+    }
+}
+
 /// Returns the gas that `amount` buys. Fails if `balance` plus that gas would be less than the
 /// registry's minimum.
-pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result<u64, Failure> {
+pub(crate) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result<u64, Failure> {
     let gas = session
         .need_prices()?
         .gas_for(amount)

@@ -7,10 +7,10 @@ use smt_ledger::objects::RegistryMethod;
 use smt_types::Address;
 
 /// How the message "Signing … with …" refers to registry calls.
-pub(super) const CALLS: &str = "calls of the registry";
+pub(crate) const CALLS: &str = "calls of the registry";
 
 /// Calls a mutator of the registry of the session's shard. Returns the answer as CBOR.
-pub(super) fn call(
+pub fn call(
     session: &Session,
     signer: &Signing,
     method: RegistryMethod,
@@ -20,7 +20,7 @@ pub(super) fn call(
 }
 
 /// Calls a registry method that pays money to the signer, and returns the amount.
-pub(super) fn call_for_amount(
+pub(crate) fn call_for_amount(
     session: &Session,
     signer: &Signing,
     method: RegistryMethod,
@@ -31,7 +31,7 @@ pub(super) fn call_for_amount(
     ciborium::from_reader(call(session, signer, method, arguments)?.as_slice()).map_err(unreadable)
 }
 
-pub(super) fn call_at(
+pub(crate) fn call_at(
     registry: Address,
     signer: &Signing,
     method: RegistryMethod,
@@ -42,13 +42,13 @@ pub(super) fn call_at(
     Ok(signer.operate(Call { object: registry, name, method: method as u32, arguments })?.answer)
 }
 
-pub(super) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failure> {
+pub(crate) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
     Ok(bytes)
 }
 
-pub(super) fn check_owner(
+pub(crate) fn check_owner(
     session: &Session,
     signer: &Signing,
     object: &FoundObject,
@@ -63,6 +63,7 @@ pub(super) fn check_owner(
     })
 }
 
-pub(super) fn bytes(bytes: &[u8]) -> ciborium::Value {
+/// Wraps bytes so that they are encoded as a CBOR byte string, and not as an array of numbers.
+pub fn bytes(bytes: &[u8]) -> ciborium::Value {
     ciborium::Value::Bytes(bytes.to_vec())
 }

@@ -4,7 +4,6 @@
 //! If that method fails, the message stays pending until somebody retries the method, by calling
 //! the reserved method id `RETRY` with the message's number.
 
-use super::cli::Retry;
 use super::operate::{Call, Signing};
 use super::registry::encode;
 use super::session::{FoundObject, Session};
@@ -12,7 +11,7 @@ use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, lines};
 use smt_types::registry::RETRY;
 
-pub(super) fn pending(object: &FoundObject) -> Vec<(&'static str, String)> {
+pub(crate) fn pending(object: &FoundObject) -> Vec<(&'static str, String)> {
     let count = object.info.pending;
     let text = format!(
         "{count} {} for a reply, or for a retry",
@@ -32,10 +31,15 @@ pub(super) fn pending(object: &FoundObject) -> Vec<(&'static str, String)> {
 
 /// Reruns the failed reply methods. If one fails again, the others still run, because replies do
 /// not depend on each other.
-pub(super) fn retry(session: &Session, signer: &Signing, flags: &Retry) -> Result<Report, Failure> {
-    let object = session.find(&flags.object)?;
+pub fn retry(
+    session: &Session,
+    signer: &Signing,
+    name: &str,
+    number: Option<u64>,
+) -> Result<Report, Failure> {
+    let object = session.find(name)?;
     let listed = object.info.failed_replies.iter().flatten().map(|failed| failed.number.0);
-    let numbers: Vec<u64> = flags.number.map_or_else(|| listed.collect(), |number| vec![number]);
+    let numbers: Vec<u64> = number.map_or_else(|| listed.collect(), |number| vec![number]);
     let (mut text, mut retried, mut first_failure) = (Vec::new(), Vec::new(), None);
     for number in numbers {
         signer.announce("the retry of failed replies");

@@ -6,9 +6,7 @@
 //! Each shard has two built-in objects, which users can name without an address: `registry`, and
 //! `table`, a simple table of strings.
 
-use super::cli::Signer;
-use crate::wallet::choice::Choice;
-use crate::wallet::commands::contact;
+use super::signer::Signer;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
 use smt_api::schema::{
@@ -22,9 +20,11 @@ use smt_base::text::unless_secret;
 use smt_ledger::objects::{Description, Method, built_in, built_in_description, registry_of};
 use smt_types::address::Hrp;
 use smt_types::{Address, Amount, NetworkId, NetworkKind, Prices, ShardAddress};
+use smt_wallet::defaults::{contact, wallet_dir};
 use smt_wallet::keyring::Keyring;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
@@ -35,37 +35,44 @@ const SEARCHED_SHARDS_MAX: usize = 81;
 
 /// One command's connection to a network.
 #[derive(Clone, Debug)]
-pub(super) struct Session {
-    pub(super) remote: Remote,
+pub struct Session {
+    /// The network's endpoints.
+    pub remote: Remote,
     /// What the node reported about itself and its network when the session was opened.
-    pub(super) info: NodeInfo,
-    pub(super) hrp: Hrp,
+    pub info: NodeInfo,
+    /// The prefix of the network's addresses.
+    pub hrp: Hrp,
     /// The shard in which the command works: it calls that shard's registry, and uses the storage
     /// and gas that the signer has there. It is the node's own until something selects another.
-    pub(super) shard: ShardAddress,
+    pub shard: ShardAddress,
     /// If set, new objects are created in the same family as this address.
-    pub(super) near: Option<Address>,
-    choice: Choice,
+    pub(crate) near: Option<Address>,
+    /// The wallet's directory, or `None` for the default one.
+    wallet_dir: Option<PathBuf>,
     pinned: OnceLock<Network>,
 }
 
+/// An object that [`Session::find`] has looked up.
 #[derive(Debug)]
-pub(super) struct FoundObject {
-    pub(super) address: Address,
-    pub(super) info: ObjectInfo,
-    pub(super) description: Description,
+pub struct FoundObject {
+    /// Its address.
+    pub address: Address,
+    /// What the node reports about it.
+    pub info: ObjectInfo,
+    /// The methods and types of its program.
+    pub description: Description,
 }
 
 impl FoundObject {
     /// Returns the name of a method, or its id if the program no longer has it.
-    pub(super) fn method_name(&self, id: u32) -> String {
+    pub(crate) fn method_name(&self, id: u32) -> String {
         self.description.method(id).map_or_else(|| id.to_string(), |found| found.name.clone())
     }
 }
 
 /// Builds the error for a wrong command line. The text is sanitised, because it may contain names
 /// from an untrusted description.
-pub(super) fn usage(text: impl Into<String>) -> Failure {
+pub fn usage(text: impl Into<String>) -> Failure {
     Failure::text(Exit::Usage, "usage", one_line(&text.into()))
 }
 
@@ -73,7 +80,7 @@ impl Session {
     /// Asks the node which network it belongs to, and checks the answer against the pinned genesis.
     /// For a development network that has no name in the wallet, that check is put off until a
     /// command does more than read.
-    pub(super) fn open(remote: Remote, choice: &Choice) -> Result<Session, Failure> {
+    pub fn open(remote: Remote, wallet_dir: Option<&Path>) -> Result<Session, Failure> {
         let info = remote.node_info()?;
         let hrp = Hrp::parse(&info.address_prefix);
         let hrp = hrp.ok_or_else(|| {
@@ -85,7 +92,7 @@ impl Session {
             info,
             hrp,
             near: None,
-            choice: choice.clone(),
+            wallet_dir: wallet_dir.map(Path::to_owned),
             pinned: OnceLock::new(),
         };
         let is_development =
@@ -100,15 +107,17 @@ impl Session {
     }
 
     /// Makes the session work in the shard of `address`, and create objects in its family.
-    pub(super) fn near(self, address: Address) -> Session {
+    pub fn near(self, address: Address) -> Session {
         Session { near: Some(address), ..self.at(&address) }
     }
 
-    pub(super) fn at(&self, object: &Address) -> Session {
+    /// Returns a session that works in the shard of `object`.
+    pub fn at(&self, object: &Address) -> Session {
         Session { shard: object.shard(self.info.level), ..self.clone() }
     }
 
-    pub(super) fn in_shard(self, shard: Option<ShardAddress>) -> Result<Session, Failure> {
+    /// Moves the session to `shard`, if one is given. Fails if the network has no such shard.
+    pub fn in_shard(self, shard: Option<ShardAddress>) -> Result<Session, Failure> {
         let Some(shard) = shard else { return Ok(self) };
         if shard.level() != self.shard.level() {
             let own = &self.info.shard;
@@ -119,7 +128,7 @@ impl Session {
 
     /// Moves the session to the first shard for which `is_wanted` holds, beginning with its own. It
     /// stays where it is if there is none.
-    pub(super) fn search(self, is_wanted: impl Fn(&Session) -> bool) -> Session {
+    pub fn search(self, is_wanted: impl Fn(&Session) -> bool) -> Session {
         let others = ShardAddress::all(self.info.level).filter(|shard| *shard != self.shard);
         let shards = std::iter::once(self.shard).chain(others).take(SEARCHED_SHARDS_MAX);
         let found = shards.map(|shard| Session { shard, ..self.clone() }).find(is_wanted);
@@ -127,7 +136,7 @@ impl Session {
     }
 
     /// Returns the flag that makes a suggested command work in this shard through any endpoint.
-    pub(super) fn shard_flag(&self) -> String {
+    pub(crate) fn shard_flag(&self) -> String {
         if self.info.level == 0 { String::new() } else { format!(" --shard {}", self.shard) }
     }
 
@@ -138,13 +147,13 @@ impl Session {
     /// signatures that are valid there. By reporting a false level, which determines the number of
     /// shards, it could direct a payment for storage to the wrong registry. By reporting false
     /// prices, it could inflate that payment.
-    pub(super) fn pinned(&self) -> Result<&Network, Failure> {
+    pub fn pinned(&self) -> Result<&Network, Failure> {
         if let Some(network) = self.pinned.get() {
             return Ok(network);
         }
         // Load the endpoint's genesis, or pin it at first contact. `None` demands no particular
         // hash beyond the one that the wallet has for a named network.
-        let network = contact(&self.choice.dir()?, &self.remote, None)?;
+        let network = contact(&wallet_dir(self.wallet_dir.clone())?, &self.remote, None)?;
         let genesis = network.genesis();
         let claimed = (NetworkId(self.info.network), self.hrp, self.info.level, self.prices());
         if claimed != (genesis.network, genesis.hrp(), genesis.level, genesis.limits.prices) {
@@ -161,7 +170,7 @@ impl Session {
 
     /// Runs `read`, and repeats it after logging in if the node requires a login. Trying without a
     /// login first means that most reads need no passphrase.
-    pub(super) fn read_with_login<T>(
+    pub fn read_with_login<T>(
         &self,
         signer: &Signer,
         read: impl Fn(&Session) -> Result<T, Failure>,
@@ -176,16 +185,21 @@ impl Session {
         }
     }
 
-    pub(super) fn format_address(&self, address: &Address) -> String {
+    /// Formats an address with the network's prefix.
+    pub fn format_address(&self, address: &Address) -> String {
         address.to_bech32(self.hrp)
     }
 
     fn keyring(&self) -> Result<Keyring, Failure> {
-        Ok(Keyring { wallet_dir: self.choice.dir()?, hrp: self.hrp, level: Some(self.info.level) })
+        Ok(Keyring {
+            wallet_dir: wallet_dir(self.wallet_dir.clone())?,
+            hrp: self.hrp,
+            level: Some(self.info.level),
+        })
     }
 
     /// Resolves what the user has typed: an address, or the name of a key.
-    pub(super) fn address(&self, text: &str) -> Result<Address, Failure> {
+    pub fn address(&self, text: &str) -> Result<Address, Failure> {
         self.parse(text).or_else(|failure| self.named_key(text).ok_or(failure))
     }
 
@@ -198,21 +212,22 @@ impl Session {
         self.keyring().ok()?.address(&name.parse().ok()?).ok()
     }
 
-    pub(super) fn arguments(&self, method: &Method, given: &[String]) -> Result<Vec<u8>, String> {
+    /// Encodes the arguments that the user has typed. The name of a key stands for its address.
+    pub fn arguments(&self, method: &Method, given: &[String]) -> Result<Vec<u8>, String> {
         let named = &|name: &str| self.named_key(name);
         values::arguments(method, given, values::Addresses { hrp: self.hrp, named })
     }
 
     /// Parses an address of this network. The error does not repeat the text, which might be a
     /// secret pasted by mistake.
-    pub(super) fn parse(&self, text: &str) -> Result<Address, Failure> {
+    pub fn parse(&self, text: &str) -> Result<Address, Failure> {
         let wanted = self.hrp.as_str();
         match Address::parse(text) {
             Ok((found, address)) if found == self.hrp => Ok(address),
             Ok((found, address)) => Err(usage(format!(
                 "the address belongs to another network: its prefix is {} instead of {wanted}{}",
                 found.as_str(),
-                crate::dev::in_a_copy(&address, self.hrp)
+                in_a_copy(&address, self.hrp)
             ))),
             Err(error) => {
                 Err(usage(format!("{error}; give an address ({wanted}1…), `table` or `registry`")))
@@ -222,11 +237,12 @@ impl Session {
 
     /// Returns the address of the registry of the session's shard. The address is computed locally,
     /// so that a node cannot substitute another object.
-    pub(super) fn registry(&self) -> Address {
+    pub fn registry(&self) -> Address {
         registry_of(self.shard)
     }
 
-    pub(super) fn registry_for(&self, object: &Address) -> Address {
+    /// Returns the address of the registry of the object's shard.
+    pub fn registry_for(&self, object: &Address) -> Address {
         registry_of(object.shard(self.info.level))
     }
 
@@ -234,7 +250,7 @@ impl Session {
     ///
     /// The description of a published program comes from the node unverified, which is good enough
     /// for reading. Before signing a call, use [`Session::verified`] instead.
-    pub(super) fn find(&self, name: &str) -> Result<FoundObject, Failure> {
+    pub fn find(&self, name: &str) -> Result<FoundObject, Failure> {
         let address = match name {
             "table" => built_in(self.shard),
             "registry" => self.registry(),
@@ -264,7 +280,7 @@ impl Session {
     /// Calls a getter with CBOR `arguments`, and returns the node's unverified answer as JSON. With
     /// `confirmed`, the node makes sure that the answer includes every change that any client has
     /// already seen.
-    pub(super) fn call_getter(
+    pub fn call_getter(
         &self,
         object: &FoundObject,
         method: &Method,
@@ -283,7 +299,7 @@ impl Session {
     }
 
     /// Returns the network's prices, or `None` if storage and calls are free.
-    pub(super) fn prices(&self) -> Option<Prices> {
+    pub fn prices(&self) -> Option<Prices> {
         self.info.limits.prices.as_ref().map(|prices| Prices {
             fee: Amount(prices.fee.0),
             unit_price: Amount(prices.unit_price.0),
@@ -292,12 +308,13 @@ impl Session {
     }
 
     /// Returns the network's prices, or fails if storage and calls are free.
-    pub(super) fn need_prices(&self) -> Result<Prices, Failure> {
+    pub(crate) fn need_prices(&self) -> Result<Prices, Failure> {
         let text = "storage and calls are free on this network, so it has neither deposits nor gas";
         self.prices().ok_or_else(|| Failure::text(Exit::Failed, "no_prices", text))
     }
 
-    pub(super) fn price_of_gas(&self, gas: u64) -> Result<Amount, Failure> {
+    /// Returns the money that buys `gas`, or fails if calls are free.
+    pub fn price_of_gas(&self, gas: u64) -> Result<Amount, Failure> {
         self.need_prices()?.price_of_gas(gas).ok_or_else(|| usage("no amount buys so much gas"))
     }
 
@@ -309,16 +326,17 @@ impl Session {
         }
     }
 
-    pub(super) fn gas(&self, holder: &Address) -> Result<GasInfo, Failure> {
+    /// Fetches the gas of an object, or that of a key in the session's shard.
+    pub fn gas(&self, holder: &Address) -> Result<GasInfo, Failure> {
         Ok(self.remote.call::<methods::GetResources>(&self.holder_query(holder))?.gas)
     }
 
-    pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
+    pub(crate) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
         Ok(self.remote.call::<methods::GetResources>(&self.holder_query(holder))?.storage)
     }
 
     /// Polls a quota until `is_wanted` holds. Returns `None` if it still does not after `timeout`.
-    pub(super) fn await_quota(
+    pub(crate) fn await_quota(
         &self,
         holder: &Address,
         timeout: Duration,
@@ -335,7 +353,8 @@ impl Session {
     }
 }
 
-pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
+/// Finds a method that users can call. The error lists the methods that there are.
+pub fn method<'a>(description: &'a Description, name: &str) -> Result<&'a Method, Failure> {
     let callable = || description.methods.iter().filter(|method| method.is_listed());
     callable().find(|method| method.name == name).ok_or_else(|| {
         let names: Vec<&str> = callable().map(|method| method.name.as_str()).collect();
@@ -347,4 +366,19 @@ pub(super) fn method<'a>(description: &'a Description, name: &str) -> Result<&'a
         );
         Failure::text(Exit::Usage, ErrorKind::NoSuchMethod.word(), one_line(&text))
     })
+}
+
+/// Returns a hint to append to an error about an address that lacks this network's prefix,
+/// `wanted`.
+///
+/// `dev --from` copies another network's accounts, whose addresses then get the development prefix.
+/// So on a development network, the hint gives the same address with that prefix. On any other
+/// network the hint is empty, because it would invite the user to pay on the wrong network.
+fn in_a_copy(address: &Address, wanted: Hrp) -> String {
+    let is_development = wanted == Hrp::Dev;
+    if is_development {
+        format!(". In a copy from `dev --from`, it is {}", address.to_bech32(wanted))
+    } else {
+        String::new()
+    }
 }

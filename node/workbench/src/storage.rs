@@ -1,7 +1,6 @@
 //! The commands that manage the storage and the gas of objects and keys: `show`, `fund`, `release`,
 //! `remove`, and sealing.
 
-use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
 use super::purchase::{Purchase, buy_missing_gas, units};
 use super::registry::{bytes, call, call_for_amount, check_owner};
@@ -12,13 +11,14 @@ use smt_api::error::ErrorKind;
 use smt_api::schema::{QUOTA_PROGRAMS_MAX, QuotaInfo, ScheduleError};
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, units_for};
+use smt_types::Amount;
 use smt_types::{Address, Digest, ShardAddress};
 use std::time::Duration;
 
 const REMOVE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Resolves `name` to the address of a key, or of an object that exists.
-pub(super) fn holder(session: &Session, name: &str) -> Result<Address, Failure> {
+pub fn holder(session: &Session, name: &str) -> Result<Address, Failure> {
     match session.address(name) {
         Ok(key) if !key.is_object() => Ok(key),
         _ => Ok(session.find(name)?.address),
@@ -39,11 +39,12 @@ fn free_units(quota: &QuotaInfo) -> u32 {
 
 /// Returns whether the key with this quota may have published `program`. A quota lists a limited
 /// number of programs, so a full list cannot rule that out.
-pub(super) fn may_have_published(quota: &QuotaInfo, program: Digest) -> bool {
+pub(crate) fn may_have_published(quota: &QuotaInfo, program: Digest) -> bool {
     quota.programs.contains(&program.into()) || quota.programs.len() >= QUOTA_PROGRAMS_MAX
 }
 
-pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failure> {
+/// Describes an object or a key, with its storage and its gas.
+pub fn show(session: &Session, holder: &Address) -> Result<Report, Failure> {
     let (address, quota) = (session.format_address(holder), session.quota(holder)?);
     let object = holder.is_object().then(|| session.find(&address)).transpose()?;
     let mut lines = vec![(if object.is_some() { "object" } else { "key" }, address)];
@@ -105,7 +106,7 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
 }
 
 /// Adds the shard to a report about a key. The text mentions it only if there are several shards.
-pub(super) fn with_shard(session: &Session, mut report: Report) -> Result<Report, Failure> {
+pub fn with_shard(session: &Session, mut report: Report) -> Result<Report, Failure> {
     let shard = session.shard;
     if let Some(fields) = report.json.as_object_mut() {
         fields.insert("shard".into(), json!(shard.to_string()));
@@ -119,12 +120,19 @@ pub(super) fn with_shard(session: &Session, mut report: Report) -> Result<Report
     Ok(report)
 }
 
-pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<Report, Failure> {
-    let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
+/// Buys storage up to `total_units`, and gas for `gas_money`, for `holder` or else the signing key.
+pub fn fund(
+    session: &Session,
+    signer: &Signing,
+    holder: Option<&str>,
+    (total_units, gas_money): (Option<u32>, Option<Amount>),
+    yes: bool,
+) -> Result<Report, Failure> {
+    let holder = holder_or_own(session, signer, holder)?;
     let object =
         holder.is_object().then(|| session.find(&session.format_address(&holder))).transpose()?;
     let mut purchase = Purchase::new(holder);
-    if let Some(target) = flags.units {
+    if let Some(target) = total_units {
         if object.as_ref().is_some_and(|object| object.info.program.is_none()) {
             return Err(usage("a built-in object has a fixed quota"));
         }
@@ -133,7 +141,7 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
             say("The quota is large enough already: --units is the total, not what to add.");
         }
     }
-    if let Some(amount) = flags.gas_money {
+    if let Some(amount) = gas_money {
         if holder == session.registry_for(&holder) {
             return Err(usage(
                 "the registry's callers pay for themselves: leave out the address to buy gas for \
@@ -147,24 +155,26 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
     }
     // `reported` closes the id of the payment for gas once the report is printed. Until
     // then, repeating the command does not pay again.
-    let reported = purchase.make(session, signer, (None, flags.yes))?;
+    let reported = purchase.make(session, signer, (None, yes))?;
     Ok(Report { reported, ..show(session, &holder)? })
 }
 
 /// Runs `object release`: releases unused storage, or all gas with `--gas`, of the signer's key or
 /// of an object that the signer owns. The refund goes to the signer.
-pub(super) fn release(
+pub fn release(
     session: &Session,
     signer: &Signing,
-    flags: &Release,
+    holder: Option<&str>,
+    (wanted_units, is_gas): (Option<u32>, bool),
+    yes: bool,
 ) -> Result<Report, Failure> {
     session.need_prices()?;
-    let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
+    let holder = holder_or_own(session, signer, holder)?;
     if holder.is_object() {
         check_owner(session, signer, &session.find(&session.format_address(&holder))?)?;
     }
     let (address, free) = (session.format_address(&holder), free_units(&session.quota(&holder)?));
-    let count = if flags.gas { 0 } else { flags.units.unwrap_or(free) };
+    let count = if is_gas { 0 } else { wanted_units.unwrap_or(free) };
     if count > free {
         let text = format!(
             "{address} has only {} free. Leave out --units to release what is free",
@@ -172,11 +182,10 @@ pub(super) fn release(
         );
         return Err(Failure::text(Exit::Failed, "too_few_units", text));
     }
-    let with_gas = flags.gas && gas::is_worth_releasing(session, &holder)?;
+    let with_gas = is_gas && gas::is_worth_releasing(session, &holder)?;
     if count == 0 && !with_gas {
         // There is nothing to release, so `pay_back` only builds the report.
-        let nothing =
-            if flags.gas { "gas of its own that is worth releasing" } else { "free units" };
+        let nothing = if is_gas { "gas of its own that is worth releasing" } else { "free units" };
         return pay_back(
             session,
             signer,
@@ -186,12 +195,12 @@ pub(super) fn release(
         );
     }
     // The key pays for its calls of the registry.
-    buy_missing_gas(session, signer, (None, flags.yes))?;
+    buy_missing_gas(session, signer, (None, yes))?;
     pay_back(session, signer, &holder, (count, with_gas), "")
 }
 
 /// Asks for confirmation before an object is sealed. Returns the message to print afterwards.
-pub(super) fn confirm_seal(
+pub fn confirm_seal(
     session: &Session,
     signer: &Signing,
     name: &str,
@@ -220,14 +229,15 @@ pub(super) fn confirm_seal(
 /// Runs `object remove`: deletes a program (named by its hash) or an object, and releases the
 /// storage that this frees. Also releases the key's gas, unless the key still has programs.
 /// `shard` is the value of `--shard`, without which the shards are searched for the program.
-pub(super) fn remove(
+pub fn remove(
     session: &Session,
     signer: &Signing,
-    flags: &Remove,
+    name: &str,
+    yes: bool,
     shard: Option<ShardAddress>,
 ) -> Result<Report, Failure> {
     let key = signer.key.public().address();
-    let program = Digest::from_hex(&flags.name);
+    let program = Digest::from_hex(name);
     let session = &match (program, shard) {
         (Some(program), None) => session
             .clone()
@@ -235,14 +245,10 @@ pub(super) fn remove(
         _ => session.clone(),
     };
     let (freed, done) = match program {
-        Some(program) => (
-            remove_program(session, signer, program, flags.yes)?,
-            format!("removed program {program}"),
-        ),
-        None => (
-            remove_object(session, signer, &flags.name, flags.yes)?,
-            format!("removed {}", flags.name),
-        ),
+        Some(program) => {
+            (remove_program(session, signer, program, yes)?, format!("removed program {program}"))
+        }
+        None => (remove_object(session, signer, name, yes)?, format!("removed {}", name)),
     };
     // If the key still has programs, do not pay out any gas, because removing those programs will
     // need gas too. Paying out only the removed object's gas is not possible: it has been added to

@@ -5,6 +5,39 @@ use smt_base::output::Failure;
 use smt_codegen::Language;
 use std::path::Path;
 
+/// The folders of `sdk/examples` that `object new` can copy.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum Template {
+    /// The smallest program
+    Counter,
+    /// A chat with channels, presence and a React page
+    Chat,
+    /// A multiplayer game with 20 ticks a second
+    Arena,
+    /// A work queue with Python workers
+    Queue,
+    /// A card game with a lobby and hidden hands
+    Cards,
+    /// Money that is held until the buyer releases it
+    Escrow,
+    /// Entry fees, and a payout at a fixed time
+    Tournament,
+    /// A to-do list whose page works offline
+    Todo,
+    /// A log of readings, with a device in Python
+    Sensors,
+    /// Anonymous polls with zero-knowledge proofs
+    Vote,
+    /// Accounts that users sign in to with a passkey
+    Passkey,
+    /// A fungible token
+    Token,
+    /// An exchange between two tokens
+    Exchange,
+    /// Numbered content that is owned and sold
+    Inscriptions,
+}
+
 /// Embeds the named files from the folder `$from`, as pairs of a path under `$to` and the content.
 macro_rules! files {
     ($from:literal, $to:literal: $($name:literal)*) => {
@@ -36,13 +69,13 @@ const TYPESCRIPT: [(&str, &str); 5] = [
     ("smt-client/react.d.ts", include_str!("../../../sdk/typescript/dist/react.d.ts")),
 ];
 
-pub(super) fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) -> Result<(), Failure> {
+pub(crate) fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) -> Result<(), Failure> {
     let path = folder.join(name);
     let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     made.and_then(|()| std::fs::write(&path, content)).map_err(|error| Failure::file(&path, &error))
 }
 
-pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
+pub(crate) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
     let files = match language {
         Language::Typescript => &TYPESCRIPT[..],
         Language::Python => &PYTHON[..],
@@ -54,7 +87,7 @@ pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
 
 /// Returns the embedded files in a folder of `sdk`, each as its path within that folder and its
 /// content.
-pub(super) fn sources(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+pub(crate) fn sources(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     SOURCES.iter().filter_map(move |(path, text)| {
         Some((path.strip_prefix(folder)?.strip_prefix('/')?, *text))
     })

@@ -13,7 +13,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// Waits until the trace of a successful call is complete, and prints its steps. `report` is the
 /// call's own. It turns into a failure if a step was refused, or has no outcome by the `deadline`.
-pub(super) fn follow(
+pub fn follow(
     session: &Session,
     query: &TraceQuery,
     deadline: Instant,

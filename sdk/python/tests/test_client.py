@@ -213,7 +213,7 @@ class Blocking(unittest.TestCase):
     def test_the_copy_beside_a_generated_client_has_every_file(self):
         listed = re.search(
             r"const PYTHON(?s:.*?)\n\);",
-            (Path(__file__).parents[3] / "node/src/object/template.rs").read_text("utf-8"),
+            (Path(__file__).parents[3] / "node/workbench/src/template.rs").read_text("utf-8"),
         )[0]
         for file in Path(smt_client.__file__).parent.glob("*.*"):
             self.assertIn(f'"{file.name}"', listed)

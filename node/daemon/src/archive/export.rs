@@ -1,13 +1,13 @@
-//! `smt-node archive export`: verifies the history in an archive, and writes it as a table in CSV
+//! Verifies the history in an archive, and writes it as a table in CSV
 //! or JSON Lines, for spreadsheets and databases.
 //!
 //! An export to a file first writes `FILE.part`, and renames it when it is complete. Meanwhile it
 //! keeps a [`Bookmark`] in `FILE.progress`, so that an interrupted run can continue.
 
-use super::common::{Dates, Local, Progress, check_new, explain, is_empty};
+use super::folders::{Dates, Local, Progress, check_new, explain, is_empty};
 use anyhow::{Context as _, ensure};
 use ciborium::Value as Cbor;
-use clap::{Args, ValueEnum};
+use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use smt_api::wire::{HexBytes, SafeText};
@@ -27,29 +27,24 @@ use std::time::{Duration, Instant};
 /// The interval at which progress is saved.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Write a table of an archive as CSV or JSON Lines.
-///
-/// Every row is verified against its shard's signed headers before it is written, and the command
-/// fails at a gap, if a shard is missing, or if the archive ends before --to. Use --shard for an
-/// archive of one shard. With --out, an interrupted run continues when you repeat the command.
-#[derive(Debug, Args)]
-pub(super) struct Export {
-    /// The table
-    table: Table,
-    #[command(flatten)]
-    archive: Local,
-    #[command(flatten)]
-    dates: Dates,
-    /// The format
-    #[arg(long, value_enum, default_value = "csv")]
-    format: Format,
-    /// The file to write. An existing file is not overwritten [default: standard output]
-    #[arg(long, value_name = "FILE")]
-    out: Option<PathBuf>,
+/// A table to write.
+#[derive(Debug)]
+pub struct Export {
+    /// The table.
+    pub table: Table,
+    /// The archive.
+    pub archive: Local,
+    /// The range of its rows.
+    pub dates: Dates,
+    /// The format.
+    pub format: Format,
+    /// The file to create, or `None` for standard output.
+    pub out: Option<PathBuf>,
 }
 
+/// The tables of an archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Table {
+pub enum Table {
     /// The payments of keys and objects, each listed once, in its payer's shard
     Payments,
     /// The payments that have arrived from other shards
@@ -63,8 +58,9 @@ enum Table {
     Events,
 }
 
+/// How a table is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Format {
+pub enum Format {
     /// Comma-separated values, with a header
     Csv,
     /// One JSON object in each line
@@ -318,7 +314,8 @@ struct Part<'a> {
 }
 
 impl Export {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
+    /// Verifies the rows and writes them, continuing an interrupted run.
+    pub fn run(&self) -> anyhow::Result<()> {
         let path = self.out.as_deref();
         path.map_or(Ok(()), check_new)?;
         let all = self.archive.open()?;

@@ -1,9 +1,8 @@
-//! `smt-node archive fetch`: copies the files that a local [`Folder`] lacks from a [`Mirror`], and
+//! Copies the files that a local [`Folder`] lacks from a [`Mirror`], and
 //! verifies each file.
 
-use super::common::{Pinned, Progress, folders_of, print, shards, time_of};
+use super::folders::{Pinned, Progress, folders_of, print, shards, time_of};
 use anyhow::{Context as _, bail, ensure};
-use clap::Args;
 use smt_archive::listing::{Listing, START};
 use smt_archive::network::subfolder_of;
 use smt_archive::span::union;
@@ -22,27 +21,22 @@ const FAILURES_MAX: usize = 20;
 /// because the publishing node merges small segments into larger ones.
 const PASSES: usize = 3;
 
-/// Copy the files that an archive lacks from a published one.
-///
-/// Each file is verified before it is kept, so you need not trust the web server. Repeat the
-/// command to continue an interrupted run, or to get the newest epochs. The exit code is 1 if a gap
-/// remains.
-#[derive(Debug, Args)]
-pub(super) struct Fetch {
-    /// The published archive
-    #[arg(value_name = "URL", value_parser = |url: &str| url.parse().map(Mirror::new))]
-    mirror: Mirror,
-    /// The directory to copy to. It is created if it does not exist
-    dir: PathBuf,
-    #[command(flatten)]
-    pinned: Pinned,
-    /// Only this shard (0.2.1, or root) [default: all that are published]
-    #[arg(long, value_name = "SHARD")]
-    shard: Option<String>,
+/// A published archive to copy.
+#[derive(Debug)]
+pub struct Fetch {
+    /// The published archive.
+    pub mirror: Mirror,
+    /// The directory to copy to.
+    pub dir: PathBuf,
+    /// The network.
+    pub pinned: Pinned,
+    /// The only shard to work on, as the user has written it.
+    pub shard: Option<String>,
 }
 
 impl Fetch {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
+    /// Copies the missing files and prints a line for each folder. Fails if a gap remains.
+    pub fn run(&self) -> anyhow::Result<()> {
         let networks = self.networks()?;
         let wanted = networks.first().map(|newest| shards(&newest.genesis, self.shard.as_deref()));
         let wanted = wanted.transpose()?.unwrap_or_default();

@@ -1,9 +1,8 @@
-//! Arguments and helpers that the `smt-node archive` commands share.
+//! Opens the folders of an archive, and finds the epochs of a range of dates in them.
 //!
 //! For each network, an archive has the genesis and one [`Folder`] per shard.
 
 use anyhow::{Context as _, bail, ensure};
-use clap::Args;
 use jiff::Timestamp;
 use smt_archive::folder::GENESIS;
 use smt_archive::network::subfolder_of;
@@ -17,22 +16,17 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// The genesis hash, which is the only thing that the archive commands trust.
-#[derive(Debug, Args)]
-pub(super) struct Pinned {
-    /// The hash of the network's genesis, from a source that you trust
-    #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = digest)]
-    pub(super) genesis_hash: Digest,
-}
-
-pub(super) fn digest(text: &str) -> Result<Digest, &'static str> {
-    Digest::from_hex(smt_base::text::without_0x(text)).ok_or("expected 64 hex digits")
+/// The genesis hash, which is the only thing that the work on an archive trusts.
+#[derive(Debug)]
+pub struct Pinned {
+    /// The hash.
+    pub genesis_hash: Digest,
 }
 
 impl Pinned {
     /// Verifies that the bytes of a genesis file have the pinned hash. `origin` names their source
     /// in errors.
-    pub(super) fn check(
+    pub fn check(
         &self,
         bytes: &[u8],
         origin: &dyn std::fmt::Display,
@@ -58,7 +52,7 @@ impl Pinned {
     }
 
     /// Verifies the genesis of the archive in `dir`.
-    pub(super) fn open(&self, dir: &Path) -> anyhow::Result<ArchivedNetwork> {
+    pub fn open(&self, dir: &Path) -> anyhow::Result<ArchivedNetwork> {
         let restarted = dir.join(subfolder_of(self.genesis_hash)).join(GENESIS);
         let path = if restarted.exists() { restarted } else { dir.join(GENESIS) };
         let bytes = std::fs::read(&path).with_context(|| {
@@ -73,14 +67,14 @@ impl Pinned {
 }
 
 /// Parses `word`, the value of `--shard`. Returns all shards if the flag is absent.
-pub(super) fn shards(genesis: &Genesis, word: Option<&str>) -> anyhow::Result<Vec<ShardAddress>> {
+pub(crate) fn shards(genesis: &Genesis, word: Option<&str>) -> anyhow::Result<Vec<ShardAddress>> {
     let Some(word) = word else { return Ok(ShardAddress::all(genesis.level).collect()) };
     let shard = smt_api::convert::shard(&word.to_owned().into(), genesis.level);
     Ok(vec![shard.map_err(|error| anyhow::anyhow!("--shard {word}: {}", error.message))?])
 }
 
 /// Opens the folders of `network` that contain the sorted `shards`. They may be empty.
-pub(super) fn folders_of(
+pub(crate) fn folders_of(
     network: &ArchivedNetwork,
     dir: &Path,
     shards: &[ShardAddress],
@@ -98,10 +92,10 @@ pub(super) fn folders_of(
 
 /// The folders that contain some shards, for each network from the newest back to the founding. A
 /// network has none if the archive lacks its genesis.
-pub(super) type Generations = Vec<Vec<Folder>>;
+pub type Generations = Vec<Vec<Folder>>;
 
 /// Opens the folders that contain `shards`, in `newest` and in all its ancestors.
-pub(super) fn generations(
+pub fn generations(
     newest: &ArchivedNetwork,
     dir: &Path,
     shards: &[ShardAddress],
@@ -114,31 +108,31 @@ pub(super) fn generations(
     Ok(all)
 }
 
-pub(super) fn is_empty(folder: &Folder) -> bool {
+/// Returns whether a folder has no epochs.
+pub fn is_empty(folder: &Folder) -> bool {
     folder.listing().extent().last == 0
 }
 
 /// An archive on this machine, or one of its shards.
-#[derive(Debug, Args)]
-pub(super) struct Local {
-    /// The archive's directory
-    pub(super) dir: PathBuf,
-    #[command(flatten)]
-    pub(super) pinned: Pinned,
-    /// Only this shard (0.2.1, or root) [default: all that the archive has]
-    #[arg(long, value_name = "SHARD")]
-    shard: Option<String>,
+#[derive(Debug)]
+pub struct Local {
+    /// The archive's directory.
+    pub dir: PathBuf,
+    /// The network.
+    pub pinned: Pinned,
+    /// The only shard to work on, as the user has written it.
+    pub shard: Option<String>,
 }
 
 impl Local {
     /// Opens the folders that have segments, oldest network first.
-    pub(super) fn folders(&self) -> anyhow::Result<Vec<Folder>> {
+    pub fn folders(&self) -> anyhow::Result<Vec<Folder>> {
         Ok(self.open()?.into_iter().rev().flatten().filter(|folder| !is_empty(folder)).collect())
     }
 
     /// Opens the folders of the wanted shards. Prints a note if some are missing or pruned, and
     /// fails if all are empty.
-    pub(super) fn open(&self) -> anyhow::Result<Generations> {
+    pub fn open(&self) -> anyhow::Result<Generations> {
         let newest = self.pinned.open(&self.dir)?;
         let wanted = shards(&newest.genesis, self.shard.as_deref())?;
         let all = generations(&newest, &self.dir, &wanted)?;
@@ -170,15 +164,17 @@ impl Local {
 
 /// A day or an instant, as the microseconds since 1970 at which it begins and ends.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Moment {
-    pub(super) begins_us: u64,
-    pub(super) ends_us: u64,
+pub struct Moment {
+    /// The beginning, which is included.
+    pub begins_us: u64,
+    /// The end. It equals the beginning for an instant.
+    pub ends_us: u64,
 }
 
 /// Parses a day in UTC, such as `2026-03-31`, or a time with its offset, such as
 /// `2026-03-31T12:00:00+02:00`. A time without an offset is refused, because some would mean their
 /// local time by it, and others UTC.
-pub(super) fn moment(text: &str) -> Result<Moment, &'static str> {
+pub fn moment(text: &str) -> Result<Moment, &'static str> {
     const DAY_US: u64 = 86_400_000_000;
     let day = format!("{text}T00:00:00Z").parse::<Timestamp>().map(|begins| (begins, DAY_US));
     let (begins, length_us) =
@@ -191,15 +187,12 @@ pub(super) fn moment(text: &str) -> Result<Moment, &'static str> {
 }
 
 /// A range of dates.
-#[derive(Debug, Args)]
-pub(super) struct Dates {
-    /// The first day, such as 2026-03-01, or a time such as 2026-03-01T12:00:00+02:00. Days are in
-    /// UTC [default: the archive's beginning]
-    #[arg(long, value_name = "DATE", value_parser = moment)]
-    from: Option<Moment>,
-    /// The last day, which is included, or the time at which to end [default: the archive's end]
-    #[arg(long, value_name = "DATE", value_parser = moment)]
-    to: Option<Moment>,
+#[derive(Debug)]
+pub struct Dates {
+    /// The first day or instant, or `None` for the archive's beginning.
+    pub from: Option<Moment>,
+    /// The last day or instant, or `None` for the archive's end.
+    pub to: Option<Moment>,
 }
 
 impl Dates {
@@ -207,7 +200,7 @@ impl Dates {
     /// Fails unless the folders cover the whole range without a gap. Without `--from`, it goes back
     /// into an earlier network as far as there is no gap, but with `needs_balances` only into a
     /// whole one.
-    pub(super) fn spans<'a>(
+    pub fn spans<'a>(
         &self,
         all: &'a Generations,
         needs_balances: bool,
@@ -300,7 +293,7 @@ fn restart_us(folder: &Folder) -> Option<u64> {
 }
 
 /// Adds the shard to an error, with advice on what to do about missing or damaged files.
-pub(super) fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
+pub fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
     let start = folder.listing().start;
     match error {
         ArchiveError::Missing(span) if span.last < start && lacks_opening(folder) => {
@@ -337,20 +330,22 @@ fn has_opening(folder: &Folder) -> bool {
 
 /// Returns whether a pruned folder lacks its opening balances. It needs none if only its last epoch
 /// is left.
-pub(super) fn lacks_opening(folder: &Folder) -> bool {
+pub(crate) fn lacks_opening(folder: &Folder) -> bool {
     !has_opening(folder) && folder.trust().last.is_none_or(|it| it.epoch.0 > folder.listing().start)
 }
 
 /// Formats the time of an epoch's cut, or the epoch's number if the cut cannot be read.
-pub(super) fn time_of(folder: &Folder, epoch: u64) -> String {
+pub fn time_of(folder: &Folder, epoch: u64) -> String {
     folder.cut(epoch).map_or_else(|_| format!("epoch {epoch}"), |cut| time_text(cut.time_us()))
 }
 
-pub(super) fn print(text: &str) -> anyhow::Result<()> {
+/// Prints a result on standard output.
+pub fn print(text: &str) -> anyhow::Result<()> {
     output::print(text).context("writing to standard output")
 }
 
-pub(super) fn check_new(path: &Path) -> anyhow::Result<()> {
+/// Fails if anything exists at `path`, even a broken link.
+pub fn check_new(path: &Path) -> anyhow::Result<()> {
     ensure!(
         std::fs::symlink_metadata(path).is_err(),
         "{} already exists and is not overwritten",
@@ -360,7 +355,7 @@ pub(super) fn check_new(path: &Path) -> anyhow::Result<()> {
 }
 
 /// Displays the progress of work on a span of epochs. Work that finishes quickly displays nothing.
-pub(super) struct Progress {
+pub struct Progress {
     /// The label, such as "verifying shard 0".
     what: String,
     last: u64,
@@ -370,7 +365,8 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    pub(super) fn new(verb: &str, folder: &Folder, last: u64) -> Progress {
+    /// Begins work on `folder` that ends at the epoch `last`. `verb` names the work.
+    pub fn new(verb: &str, folder: &Folder, last: u64) -> Progress {
         let what = format!("{verb} {folder}");
         Progress {
             what,
@@ -382,7 +378,7 @@ impl Progress {
 
     /// Records that the work has reached `epoch`. Always returns `true` (continue), so that it can
     /// serve as a [`ShouldContinue`](smt_archive::folder::ShouldContinue) callback.
-    pub(super) fn reach(&self, epoch: u64) -> bool {
+    pub fn reach(&self, epoch: u64) -> bool {
         // On a terminal, overwrite one line every second. In a log, add a line every five seconds.
         let (pause, show): (u64, fn(&str)) =
             if self.is_terminal { (1, output::overwrite) } else { (5, say) };

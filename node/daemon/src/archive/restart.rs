@@ -1,7 +1,7 @@
 //! Recovers payments from an archive for a restart of the network, after the stores that had them
 //! are lost.
 
-use super::common::{Pinned, Progress, explain, folders_of, shards};
+use super::folders::{Pinned, Progress, explain, folders_of, shards};
 use anyhow::ensure;
 use smt_archive::folder::GENESIS;
 use smt_archive::{ArchiveError, Folder, Span};
@@ -10,14 +10,14 @@ use smt_restart::{Choices, Evidence};
 use std::path::Path;
 
 /// Returns whether `dir` has a genesis, at its top or in the subfolder of a restarted network.
-pub(crate) fn is_archive(dir: &Path) -> bool {
+pub fn is_archive(dir: &Path) -> bool {
     let inner = std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     inner.chain([dir.to_owned()]).any(|dir| dir.join(GENESIS).exists())
 }
 
 /// Adds to `remains` the payments that the archive in `dir` has beyond each shard's base state.
 /// Fails if the archive is empty, damaged or of another network.
-pub(crate) fn add_lost_payments(
+pub fn add_lost_payments(
     dir: &Path,
     remains: &mut Remains,
     choices: &Choices,

@@ -1,11 +1,10 @@
-//! `smt-node archive verify`: verifies all files in each [`Folder`] of an archive.
+//! Verifies all files in each [`Folder`] of an archive.
 //!
 //! Progress is saved in a [`Bookmark`], so that an interrupted run can continue.
 
-use super::common::{Local, Progress, is_empty, lacks_opening, print, time_of};
+use super::folders::{Local, Progress, is_empty, lacks_opening, print, time_of};
 use anyhow::ensure;
 use blake3::Hasher;
-use clap::Args;
 use smt_archive::balances::Balances;
 use smt_archive::listing::{INDEX, Listing, checkpoint_name, segment_name};
 use smt_archive::{ArchiveError, Flaw, Folder, Span};
@@ -20,19 +19,13 @@ use std::time::{Duration, Instant};
 /// The interval at which progress is saved.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Verify every segment and checkpoint of an archive, and name those that are damaged, forged or
-/// missing.
-///
-/// It verifies the committees' signatures, the chain of headers, every payment and operation, and
-/// the payers' signatures. The exit code is 1 if anything is wrong. An interrupted run continues
-/// when you repeat the command.
-#[derive(Debug, Args)]
-pub(super) struct Verify {
-    #[command(flatten)]
-    archive: Local,
-    /// Rename each damaged file to NAME.damaged, so that the node or `archive fetch` gets it again
-    #[arg(long)]
-    set_aside: bool,
+/// An archive to verify.
+#[derive(Debug)]
+pub struct Verify {
+    /// The archive.
+    pub archive: Local,
+    /// Whether to rename damaged files, so that they count as missing.
+    pub set_aside: bool,
 }
 
 /// The progress of an earlier run that found no problem. For each shard, it holds the last verified
@@ -52,7 +45,8 @@ struct Run {
 }
 
 impl Verify {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
+    /// Prints a line for each folder and each problem, and fails if there is a problem.
+    pub fn run(&self) -> anyhow::Result<()> {
         let all = self.archive.open()?.into_iter().rev().flatten();
         let ((missing, folders), path): ((Vec<_>, Vec<_>), _) =
             (all.partition(is_empty), self.bookmark_path());

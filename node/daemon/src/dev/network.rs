@@ -155,7 +155,7 @@ impl DevNetwork {
 
     /// Starts the network like `start`, but from the given genesis. Its committees must match the
     /// shape in `state`.
-    pub(super) async fn start_with(
+    pub async fn start_with(
         genesis: Genesis,
         options: DevOptions,
         state: StateDir,
@@ -495,7 +495,7 @@ impl DevNetwork {
 
     /// Restarts all replicas from their stores if the system clock was set back. A running
     /// replica's time never goes back, so only a restart lets it follow the system clock again.
-    pub(super) async fn follow_clock(&mut self) -> Result<(), DevError> {
+    pub async fn follow_clock(&mut self) -> Result<(), DevError> {
         if clock::is_far_ahead() {
             self.stop_replicas().await;
             clock::set_back();
@@ -514,7 +514,7 @@ impl DevNetwork {
 
     /// Records for `smt_getProofStatus` that a prover runs (`Ok`), or why none does (`Err`). Only
     /// the first call has an effect.
-    pub(super) fn announce_prover(&self, prover: Result<(), String>) {
+    pub(crate) fn announce_prover(&self, prover: Result<(), String>) {
         self.view.about.prover.get_or_init(|| prover);
     }
 

@@ -8,7 +8,6 @@ use super::state::StateDir;
 use crate::run::replica_files::read_genesis;
 use anyhow::{Context as _, ensure};
 use smt_base::durable;
-use smt_base::output::say;
 use smt_genesis::GENESIS_FILE;
 use smt_genesis::restart::{Remains, output_files};
 use smt_genesis::shape::{CurrencyText, Shape};
@@ -16,21 +15,20 @@ use smt_restart::{Choices, LastCut, Start};
 use smt_types::{Canonical as _, Genesis};
 use std::path::PathBuf;
 
-/// Computes the final state of the network whose exports are in `paths`, and prints a report.
-/// Returns `None` if there are no paths.
-pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
+/// Computes the final state of the network whose exports are in `paths`. Returns `None` if
+/// there are no paths.
+pub fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     if paths.is_empty() {
         return Ok(None);
     }
     // `is_copy` accepts the exports even if final payments may be missing from them.
     let cut = Remains::read(paths)?.last_cut(&Choices { is_copy: true, ..Choices::default() })?;
-    say(&crate::genesis::words::restart(&cut));
     Ok(Some(cut))
 }
 
 /// Adapts `shape` for a copy of the network `original`. The copy has prices if the original has
 /// them. It has as many shards as the original, unless the user has asked for a number in `shards`.
-pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesis) -> Shape {
+pub fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesis) -> Shape {
     Shape {
         shards: shards.unwrap_or(u16::try_from(original.committees.len()).unwrap_or(u16::MAX)),
         public_limits: original.limits.prices.is_some(),
@@ -41,7 +39,7 @@ pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesi
 
 /// Returns the genesis of the network in `state`. For a new network, this first writes the genesis
 /// file, and for a copy of `original` also the shards' start states.
-pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<Genesis> {
+pub fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<Genesis> {
     let dir = state.genesis_dir();
     if dir.join(GENESIS_FILE).exists() {
         let kept = read_genesis(&dir.join(GENESIS_FILE))?;

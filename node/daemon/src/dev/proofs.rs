@@ -13,20 +13,30 @@ use std::path::PathBuf;
 use tokio::task::JoinHandle;
 
 /// The state of a development network's proofs. Dropping it stops the prover.
-pub(super) enum Proofs {
+pub enum Proofs {
     /// No proofs are made.
     Off(String),
     /// The prover starts when these compiled circuits have appeared in the folder.
-    Waiting { names: Vec<&'static str>, folder: PathBuf },
-    /// The prover is running. `circuit` names the circuit of the global proof.
-    On { circuit: &'static str, prover: JoinHandle<()> },
+    Waiting {
+        /// The circuits' names.
+        names: Vec<&'static str>,
+        /// The folder of `--circuits`.
+        folder: PathBuf,
+    },
+    /// The prover is running.
+    On {
+        /// The circuit of the global proof.
+        circuit: &'static str,
+        /// The task that keeps the prover's process running.
+        prover: JoinHandle<()>,
+    },
 }
 
 impl Proofs {
     /// Starts a prover for the endpoint at `url` if proofs are enabled and the circuits are
     /// available. Unless it has to wait for circuits, it also records for `smt_getProofStatus` that
     /// a prover runs, or why none does.
-    pub(super) fn start(network: &DevNetwork, settings: &DevSettings, url: &str) -> Proofs {
+    pub fn start(network: &DevNetwork, settings: &DevSettings, url: &str) -> Proofs {
         let provable = if settings.prove {
             child::provable(network.genesis(), settings.circuits.as_deref())
         } else {
@@ -57,13 +67,13 @@ impl Proofs {
 
     /// Whether the circuits that were missing are there now, so that [`Proofs::start`] should be
     /// called again.
-    pub(super) fn can_start(&self) -> bool {
+    pub fn can_start(&self) -> bool {
         let Proofs::Waiting { names, folder } = self else { return false };
         names.iter().all(|name| find_circuit(Some(folder), name).is_ok())
     }
 
     /// Returns the name of the circuit that proves the whole network, if the prover runs.
-    pub(super) fn circuit(&self) -> Option<&'static str> {
+    pub fn circuit(&self) -> Option<&'static str> {
         match self {
             Proofs::On { circuit, .. } => Some(circuit),
             _ => None,

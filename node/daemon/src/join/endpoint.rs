@@ -22,15 +22,15 @@ use std::collections::BTreeSet;
 const BOOTNODES_MAX: usize = 8;
 
 /// A genesis that has been verified against the hash that the user has given.
-pub(super) struct Verified {
-    pub(super) file: Vec<u8>,
-    pub(super) genesis: Genesis,
-    pub(super) network: Network,
-    pub(super) hash: Digest,
+pub(crate) struct Verified {
+    pub(crate) file: Vec<u8>,
+    pub(crate) genesis: Genesis,
+    pub(crate) network: Network,
+    pub(crate) hash: Digest,
 }
 
 impl Verified {
-    pub(super) fn new(file: Vec<u8>, hash: Digest) -> anyhow::Result<Verified> {
+    pub(crate) fn new(file: Vec<u8>, hash: Digest) -> anyhow::Result<Verified> {
         let genesis = Genesis::from_bytes(&file, MAX_GENESIS_BYTES)
             .context("it is no genesis file that this release can read")?;
         let (network, found) = network_of(&genesis)?;
@@ -44,7 +44,7 @@ impl Verified {
 ///
 /// An endpoint that belongs to another network is an error only at the first start, so that no
 /// endpoint can keep a node from restarting.
-pub(super) fn genesis(
+pub(crate) fn genesis(
     url: &str,
     reply: Result<GenesisReply, ClientError>,
     hash: Digest,
@@ -93,7 +93,7 @@ fn genesis_from_reply(
 
 /// Fetches the addresses of replicas, and keeps those that the replica itself has signed. Replicas
 /// of `shard` come first.
-pub(super) fn bootnodes(
+pub(crate) fn bootnodes(
     client: &Client,
     of: &Verified,
     shard: ShardAddress,

@@ -19,7 +19,7 @@ const LOG_PAUSE: Duration = Duration::from_secs(2);
 /// How long after the start the user gets advice if the node cannot reach a quorum of replicas.
 const ADVICE_DELAY: Duration = Duration::from_secs(15);
 
-pub(super) struct Progress {
+pub(crate) struct Progress {
     started: Instant,
     is_terminal: bool,
     /// The last line, and when it was written.
@@ -31,7 +31,7 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    pub(super) fn new(bootnodes: &[String]) -> Progress {
+    pub(crate) fn new(bootnodes: &[String]) -> Progress {
         let advice = format!(
             "smt-node: too few replicas answer; still trying. They may not have started yet, a \
              closed network may not admit this node, or a firewall may block outgoing \
@@ -50,7 +50,7 @@ impl Progress {
 
     /// Prints the progress of the running node `member`. It prints a final line when the node
     /// becomes ready, and nothing afterwards.
-    pub(super) fn report(&mut self, member: &Member) {
+    pub(crate) fn report(&mut self, member: &Member) {
         if self.is_done {
             return;
         }

@@ -1,22 +1,15 @@
-//! The command line of `smt-node join`, which starts a node from an endpoint's URL and a trusted
-//! genesis hash.
-//!
-//! The command fills in the settings that the user has left out, and then runs the node as
-//! `smt-node run` does.
+//! Fills in the settings that the user has left out, and then runs the node as `smt-node run` does.
 
 use super::endpoint::{self, Verified};
 use super::progress::Progress;
 use crate::run::addresses::RPC_DEFAULT;
-use crate::run::cli::run_observed;
-use crate::run::{RunCommand, RunSettings, admission};
-use crate::wallet::choice::wallet_dir;
-use crate::wallet::cli::parse_digest;
+use crate::run::supervise::run_observed;
+use crate::run::{RunSettings, admission};
 use anyhow::Context as _;
-use clap::Args;
 use smt_api::Client;
 use smt_api::methods::GetGenesis;
 use smt_api::schema::GenesisQuery;
-use smt_base::config::{ConfigError, Layered};
+use smt_base::config::Layered;
 use smt_base::durable;
 use smt_base::output::{chain, say};
 use smt_client::EndpointUrl;
@@ -27,9 +20,9 @@ use smt_store::Store;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::message::NodeId;
 use smt_types::{Digest, ShardAddress};
+use smt_wallet::defaults::wallet_dir;
 use smt_wallet::names::{self, NetworkName};
 use std::hash::{BuildHasher as _, RandomState};
-use std::io::IsTerminal as _;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -37,50 +30,20 @@ use std::process::ExitCode;
 /// The default amount of history that a joined node keeps, in bytes.
 const RETAIN_BYTES: u64 = 4 << 30;
 
-/// Join a network with an endpoint's URL and the genesis hash, and run a follower.
-///
-/// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The
-/// follower only makes outgoing connections, so it works behind NAT. The network is also saved in
-/// the wallet. Unless it is a development network, it becomes the default if the wallet has none.
-///
-/// This is `smt-node run` with different defaults, and it takes the same flags and settings.
-/// --state is a directory in ~/.local/share/smt/nodes, --follow is a random shard, --rpc is
-/// 127.0.0.1:9401 or a free port, and --retain-bytes is 4GiB. The same command restarts the node,
-/// even while the endpoint is down. With --keys from `smt-node seat request`, the node asks for a
-/// seat in the shard that it follows.
-#[derive(Debug, Args)]
-pub struct JoinCommand {
-    /// Any endpoint of the network, such as https://testnet.example.org
-    #[allow(rustdoc::bare_urls, reason = "this is the help text")]
-    #[arg(env = "SMT_JOIN_URL")]
-    url: EndpointUrl,
-    /// The network's genesis hash, from a source that you trust
-    #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = parse_digest)]
-    genesis_hash: Digest,
-    /// The network's name in the wallet [default: testnet, mainnet or devnet]
-    #[arg(long, value_name = "NAME")]
-    name: Option<NetworkName>,
-    /// The wallet's directory [default: ~/.local/share/smt/wallet]
-    #[arg(long, value_name = "DIR", env = "SMT_WALLET_DIR")]
-    wallet_dir: Option<PathBuf>,
-    #[command(flatten, next_help_heading = "Options of `smt-node run`")]
-    run: RunCommand,
+/// The network to join, and how the wallet saves it.
+#[derive(Debug)]
+pub struct Join {
+    /// Any endpoint of the network. It is not trusted.
+    pub url: EndpointUrl,
+    /// The hash that the genesis must have.
+    pub genesis_hash: Digest,
+    /// The network's name in the wallet, or `None` for the usual one of its kind.
+    pub name: Option<NetworkName>,
+    /// The wallet's directory, or `None` for the default one.
+    pub wallet_dir: Option<PathBuf>,
 }
 
-impl JoinCommand {
-    /// Loads the settings that the user has given. `log` is the value of the global flag --log.
-    ///
-    /// # Errors
-    /// [`ConfigError`].
-    pub fn settings(&self, log: Option<&str>) -> Result<Layered<RunSettings>, ConfigError> {
-        let layered = self.run.settings(log)?;
-        // On a terminal, a line for each connection would bury the progress of the join.
-        if layered.origin("log") == "default" && std::io::stderr().is_terminal() {
-            return self.run.settings(Some("warn"));
-        }
-        Ok(layered)
-    }
-
+impl Join {
     /// Obtains the genesis and the bootnodes, completes the settings, saves the network in the
     /// wallet, and runs the node until it is interrupted.
     ///

@@ -1,7 +1,7 @@
 //! Runs `smt-node prove` as a child process of `smt-node run` or `smt-node dev`, and restarts it
 //! when it exits.
 
-use super::cli::EXIT_PERMANENT_FAILURE;
+use super::session::EXIT_PERMANENT_FAILURE;
 use crate::installation::{self, find_circuit};
 use smt_genesis::{LightKey, NetworkKey};
 use smt_types::{Genesis, ShardAddress};

@@ -1,4 +1,4 @@
-//! The command line and the main loop of `smt-node prove`.
+//! The main loop of a prover.
 //!
 //! A [`Worker`] decides what to prove next, and a [`Source`] talks to the node. A development
 //! network's proving key is generated locally on first use. Any other network has its own key,
@@ -7,7 +7,6 @@
 use super::source::Source;
 use crate::installation::{find_circuit, key_folder};
 use anyhow::{Context, ensure};
-use clap::Args;
 use serde_json::{Value, json};
 use smt_base::output;
 use smt_base::process::Interrupts;
@@ -25,7 +24,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Exit code of a prover that would fail again after a restart.
-pub(super) const EXIT_PERMANENT_FAILURE: u8 = 2;
+pub(crate) const EXIT_PERMANENT_FAILURE: u8 = 2;
 /// The prover's nice value, which gives it the lowest priority.
 const NICE: i32 = 19;
 /// The pause when there is nothing to prove, or the node cannot be reached.
@@ -35,55 +34,27 @@ const WAITING: Duration = Duration::from_secs(3);
 /// The intervals between progress reports, on a terminal and in a log.
 const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
-/// Prove the state of a network, cut after cut.
-///
-/// A triangle of up to 27 shards (9 with committees of four or nine) is proven when something in it
-/// has changed, and otherwise every ten minutes. In a larger network, these proofs are joined three
-/// at a time until one proof covers all shards.
-///
-/// One prover can do all of this. With --triangle, several provers share the work and take over
-/// from each other. A prover keeps no state and can be killed at any time. `smt-node dev` starts
-/// one itself, and so does `smt-node run` with --circuits.
-#[derive(Debug, Args)]
-pub struct ProveCommand {
-    /// URL of a node of the network.
-    #[arg(long, value_name = "URL", env = "SMT_RPC", default_value = "http://127.0.0.1:9100")]
-    rpc: EndpointUrl,
-    /// Directory with the network's proving keys. A development key is made there at the first
-    /// start. Compiled circuits in it are used instead of the installed ones [default:
-    /// $XDG_CACHE_HOME/smt-node]
-    #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
-    circuits: Option<PathBuf>,
-    /// Prove this triangle, such as 0 or 2.1, and leave the others to their provers unless those
-    /// are late.
-    #[arg(long, value_name = "WORD", default_value = "root")]
-    triangle: ShardAddress,
-    /// Wait at least this long for another prover before taking over. If this prover's last proof
-    /// took more than half as long, it waits twice the time of that proof.
-    #[arg(
-        long,
-        value_name = "SECONDS",
-        default_value_t = 180,
-        value_parser = clap::value_parser!(u64).range(1..)
-    )]
-    patience: u64,
-    /// Prove an unchanged triangle again after this time, so that its proof does not look
-    /// abandoned.
-    #[arg(long, value_name = "SECONDS", default_value_t = 600)]
-    rest: u64,
-    /// Number of threads; 0 uses all cores [default: number of cores minus one]
-    #[arg(long, value_name = "N")]
-    threads: Option<usize>,
-    /// Exit after N proofs, made without pauses even if nothing changes.
-    #[arg(long, value_name = "N")]
-    count: Option<u64>,
-    /// Print a JSON line on standard output at the start and for each proof, with time, CPU time
-    /// and memory.
-    #[arg(long)]
-    json: bool,
-    /// Exit when standard input closes, which happens when the parent process ends.
-    #[arg(long, hide = true)]
-    child: bool,
+/// What a prover proves, and with which resources.
+#[derive(Debug)]
+pub struct Proving {
+    /// A node of the network.
+    pub rpc: EndpointUrl,
+    /// The directory of proving keys, or `None` for the cache.
+    pub circuits: Option<PathBuf>,
+    /// The triangle to prove. The others are proven only if their provers are late.
+    pub triangle: ShardAddress,
+    /// The least time to wait for another prover, in seconds.
+    pub patience: u64,
+    /// The time after which an unchanged triangle is proven again, in seconds.
+    pub rest: u64,
+    /// The number of threads, or `None` to leave one core free.
+    pub threads: Option<usize>,
+    /// The number of proofs after which to stop.
+    pub count: Option<u64>,
+    /// Whether to print the cost of each proof as a line of JSON.
+    pub json: bool,
+    /// Whether to exit when standard input closes.
+    pub child: bool,
 }
 
 fn say(text: &str) {
@@ -117,7 +88,7 @@ fn reporter(keys: &Path) -> impl FnMut(Progress) {
     }
 }
 
-impl ProveCommand {
+impl Proving {
     /// Lowers the process's priority, waits until the node answers, and then makes proofs until the
     /// process is stopped or `--count` is reached. Returns exit code 2 if proving fails in a way
     /// that a restart would not fix, for example because the circuits cannot be used.
@@ -187,7 +158,7 @@ impl ProveCommand {
             patience: Duration::from_secs(self.patience),
             rest,
         });
-        Session { command: self, source, worker, provers: BTreeMap::new(), status: String::new() }
+        Session { options: self, source, worker, provers: BTreeMap::new(), status: String::new() }
             .run()
     }
 
@@ -197,7 +168,7 @@ impl ProveCommand {
 }
 
 struct Session<'a> {
-    command: &'a ProveCommand,
+    options: &'a Proving,
     source: Source,
     worker: Worker,
     /// The circuits that are loaded, by name. `Join` needs a lot of memory, so it is loaded only
@@ -211,7 +182,7 @@ impl Session<'_> {
     fn run(mut self) -> anyhow::Result<()> {
         self.open(self.source.key.circuits().next().context("the network has no circuit")?)?;
         say(&format!("readers of these proofs are told: {}", self.source.key.trust()));
-        let (started, mut left) = (Instant::now(), self.command.count.unwrap_or(u64::MAX));
+        let (started, mut left) = (Instant::now(), self.options.count.unwrap_or(u64::MAX));
         loop {
             match self.worker.next(&self.source, started.elapsed()) {
                 // The worker repeats this action until the nodes have the proof.
@@ -254,7 +225,7 @@ impl Session<'_> {
             Entry::Occupied(open) => return Ok(open.into_mut()),
             Entry::Vacant(vacant) => vacant,
         };
-        let (given, mut usage) = (self.command.circuits.as_deref(), Usage::start());
+        let (given, mut usage) = (self.options.circuits.as_deref(), Usage::start());
         ensure!(
             given.is_some() || circuit.own_hash().is_none(),
             "this network has its own proving key, a file {}-….key that its founders publish; \
@@ -274,7 +245,7 @@ impl Session<'_> {
         ensure!(is_ours, "the proving key in {} belongs to another network", keys.display());
         usage.stage("opening");
         let trust = self.source.key.trust().as_str();
-        self.command
+        self.options
             .print_json(&json!({ "opened": circuit.name, "trust": trust, "cost": usage.cost() }))?;
         Ok(vacant.insert(prover))
     }
@@ -317,7 +288,7 @@ impl Session<'_> {
             "triangle": triangle.to_string(), "circuit": circuit.name, "round": round,
             "epochs": epochs, "cost": cost
         });
-        self.command.print_json(&line)?;
+        self.options.print_json(&line)?;
         say(&format!("proved triangle {triangle} in {cost}"));
         self.worker.proved(job, proof.proof, started.elapsed());
         self.status.clear();

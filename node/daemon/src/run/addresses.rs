@@ -17,16 +17,16 @@ const LISTEN_DEFAULT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOS
 /// The address for clients if neither the settings nor the address book have one.
 pub(crate) const RPC_DEFAULT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9401);
 
-pub(super) struct Addresses {
-    pub(super) listen: Multiaddr,
+pub(crate) struct Addresses {
+    pub(crate) listen: Multiaddr,
     /// The addresses to announce to peers. If this is empty, the node announces its listen address
     /// once the port is known.
     announce: Vec<Multiaddr>,
-    pub(super) rpc: SocketAddr,
+    pub(crate) rpc: SocketAddr,
 }
 
 impl Addresses {
-    pub(super) fn of(
+    pub(crate) fn of(
         settings: &RunSettings,
         entry: Option<&Place>,
         node: NodeId,
@@ -75,12 +75,12 @@ impl Addresses {
 
     /// Returns the addresses that were chosen for announcing. They may contain host names, and the
     /// list may be empty.
-    pub(super) fn announced(&self) -> &[Multiaddr] {
+    pub(crate) fn announced(&self) -> &[Multiaddr] {
         &self.announce
     }
 
     /// Returns the addresses at which peers reach the node when it listens at `listen`.
-    pub(super) fn reachable_at(&self, listen: &Multiaddr) -> Vec<Multiaddr> {
+    pub(crate) fn reachable_at(&self, listen: &Multiaddr) -> Vec<Multiaddr> {
         if self.announce.is_empty() { vec![listen.clone()] } else { self.announce.clone() }
     }
 }

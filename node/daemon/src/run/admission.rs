@@ -37,7 +37,7 @@ pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> 
 
 /// Returns the reminder that a follower of a closed network prints at its start. It is needed
 /// because a replica gives no reason when it refuses a peer.
-pub(super) fn reminder(peer: PeerId) -> String {
+pub(crate) fn reminder(peer: PeerId) -> String {
     format!(
         "smt-node: this network is closed, so only replicas that run with --admit {peer} serve \
          this node"

@@ -1,12 +1,34 @@
 //! Checks the settings of a faucet (`--faucet-key`) against the network, and fills in the defaults
-//! of its limits.
+//! of its limits. It also creates and reads the file of its key.
 
 use super::settings::RunSettings;
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
+use smt_base::durable;
 use smt_genesis::shape::FAUCET_DEFAULT;
 use smt_server::faucet::Allowance;
+use smt_types::crypto::SecretKey;
 use smt_types::{Address, Genesis, Limits, NetworkKind, ShardAddress};
+use smt_wallet::secret::{Seed, read_seed};
 use std::num::NonZeroU64;
+use std::path::Path;
+use zeroize::Zeroizing;
+
+/// Creates a file with a new key for a faucet. An existing file is not overwritten.
+pub fn create_key(file: &Path) -> anyhow::Result<SecretKey> {
+    ensure!(!file.exists(), "{} already exists and is not overwritten", file.display());
+    let seed = Seed::generate()?;
+    let text = Zeroizing::new(hex::encode(seed.as_bytes()));
+    durable::create(file, text.as_bytes())
+        .with_context(|| format!("cannot write {}", file.display()))?;
+    Ok(SecretKey::from_seed(*seed.as_bytes()))
+}
+
+/// Reads a faucet's key: 64 hex digits in a file that only its owner can read.
+pub fn read_key(file: &Path) -> anyhow::Result<SecretKey> {
+    let seed = read_seed(file)
+        .with_context(|| format!("cannot use {} as the faucet's key", file.display()))?;
+    Ok(SecretKey::from_seed(*seed.as_bytes()))
+}
 
 /// The number of storage units that the default payment buys in an empty shard. That is enough for
 /// dozens of programs.
@@ -17,7 +39,7 @@ const CLIENT_PAYMENTS: u64 = 10;
 const CLIENTS: u64 = 1_000;
 
 /// Checks that a node of `shard` can serve a faucet that pays from the account `address`.
-pub(super) fn check(
+pub(crate) fn check(
     address: Address,
     genesis: &Genesis,
     shard: ShardAddress,
@@ -44,7 +66,7 @@ pub(super) fn check(
 
 /// Returns the faucet's limits. Those that are not set get defaults that preserve `amount` ≤
 /// `client_daily` ≤ `daily`.
-pub(super) fn allowance(settings: &RunSettings, limits: &Limits) -> Allowance {
+pub(crate) fn allowance(settings: &RunSettings, limits: &Limits) -> Allowance {
     let [amount, client_daily, daily] =
         [settings.faucet_amount, settings.faucet_client_daily, settings.faucet_daily]
             .map(|set| set.map(NonZeroU64::get));

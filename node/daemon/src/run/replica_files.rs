@@ -385,10 +385,7 @@ type Public = (Genesis, Network, Digest, Option<AddressBook>);
 
 /// Reads and validates the genesis, and computes its committees and its hash. Also reads the
 /// address book if one is given, and checks that it belongs to this genesis.
-pub(crate) fn network_from(
-    genesis_file: &Path,
-    book_file: Option<&Path>,
-) -> Result<Public, FilesError> {
+pub fn network_from(genesis_file: &Path, book_file: Option<&Path>) -> Result<Public, FilesError> {
     let book = book_file.map(AddressBook::read).transpose()?;
     let genesis = read_genesis(genesis_file)?;
     if genesis.committees.len() > QUICK_SHARDS_MAX {

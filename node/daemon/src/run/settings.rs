@@ -209,7 +209,7 @@ impl RunSettings {
     ///
     /// A node has one if `archive` is set, or if no `retain_*` setting limits its history. Fails if
     /// `archive_urls` is set for a node without an archive.
-    pub(crate) fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
+    pub fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
         let keeps_all = (self.retain_epochs, self.retain_bytes) == (0, 0);
         let chosen = ArchiveSettings::choose(
             self.archive.clone(),

@@ -145,7 +145,7 @@ struct Inputs {
 async fn read_inputs(settings: &RunSettings) -> anyhow::Result<Inputs> {
     let genesis = required(&settings.genesis, "genesis")?.to_owned();
     let genesis_dir = genesis.with_file_name("");
-    let faucet_key = settings.faucet_key.as_deref().map(crate::faucet::read_key).transpose()?;
+    let faucet_key = settings.faucet_key.as_deref().map(super::faucet::read_key).transpose()?;
     let follow = match (&settings.follow, &settings.keys, &faucet_key) {
         // A node that only serves a faucet follows the shard of the faucet's account.
         (None, None, Some(key)) => {

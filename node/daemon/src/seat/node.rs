@@ -25,42 +25,48 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-pub(crate) struct OwnNode {
+/// An operator's own running node, reached with the token in its state directory.
+pub struct OwnNode {
     state: PathBuf,
     client: Client,
     folder: Approvals,
     /// The node's view of its shard when the command began.
-    pub(super) shard: Shard,
+    pub shard: Shard,
 }
 
 impl OwnNode {
     /// Connects like `connect`, but fails if the node has no seat.
-    pub(super) fn find(state: &Path) -> anyhow::Result<OwnNode> {
+    pub fn find(state: &Path) -> anyhow::Result<OwnNode> {
         let node = OwnNode::connect(state)?;
         ensure!(node.has_seat(), "the node of {} has no seat, and so no say", state.display());
         Ok(node)
     }
 
-    pub(crate) fn connect(state: &Path) -> anyhow::Result<OwnNode> {
+    /// Connects to the node that runs in `state`, whether or not it has a seat.
+    pub fn connect(state: &Path) -> anyhow::Result<OwnNode> {
         let admin = Admin::read(state)?;
         let client = Client::new(admin.rpc.parse()?).with_token(&admin.token);
         let shard = Shard::ask(&client)?;
         Ok(OwnNode { state: state.to_owned(), client, folder: Approvals::of(state), shard })
     }
 
-    pub(crate) fn state(&self) -> &Path {
+    /// Returns the node's state directory.
+    pub fn state(&self) -> &Path {
         &self.state
     }
 
-    pub(crate) fn genesis_hash(&self) -> Digest {
+    /// Returns the genesis hash of the node's network.
+    pub fn genesis_hash(&self) -> Digest {
         Digest(self.shard.info.genesis_hash.0)
     }
 
-    pub(crate) fn has_seat(&self) -> bool {
+    /// Returns whether the node is a replica of its shard's current committee.
+    pub fn has_seat(&self) -> bool {
         self.shard.own().is_some()
     }
 
-    pub(crate) fn has_ended(&self) -> bool {
+    /// Returns whether the node's shard has ended for a planned restart.
+    pub fn has_ended(&self) -> bool {
         self.shard.seats.ended
     }
 
@@ -70,7 +76,7 @@ impl OwnNode {
     }
 
     /// Describes what the end `name` is waiting for. Returns `None` once the shard has ended.
-    pub(crate) fn progress_to_end(&self, name: Name) -> anyhow::Result<Option<String>> {
+    pub fn progress_to_end(&self, name: Name) -> anyhow::Result<Option<String>> {
         let shard = self.wait(|_| true)?;
         ensure!(
             shard.is_decided(name) || shard.approval(name).is_some(),
@@ -85,7 +91,7 @@ impl OwnNode {
 
     /// Writes an approval and waits until the node has picked it up. Returns the message for the
     /// operator.
-    pub(crate) fn approve(&self, change: Reconfiguration) -> anyhow::Result<String> {
+    pub fn approve(&self, change: Reconfiguration) -> anyhow::Result<String> {
         let name = Name::from(&change);
         let others =
             self.folder.read().iter().filter(|other| Name::from(&other.change) != name).count();
@@ -103,13 +109,13 @@ impl OwnNode {
             || format!("{} is written, but the node does not show it", file.display()),
         )?;
         Ok(format!(
-            "Approved until epoch {lapses}, about a day. `smt-node status --seats` shows how far the \
-             change is."
+            "Approved until epoch {lapses}, about a day. `smt-node status --seats` shows how far \
+             the change is."
         ))
     }
 
     /// Returns the identifier of the budgets that the operator has approved last, if any.
-    pub(super) fn approved_budgets(&self) -> Option<Name> {
+    pub fn approved_budgets(&self) -> Option<Name> {
         self.folder
             .read()
             .iter()
@@ -120,7 +126,7 @@ impl OwnNode {
     /// Describes the maximum memory and disk space that a replica needs with these budgets. The
     /// text is empty if the network's limits imply no maximum, or if the genesis file cannot be
     /// fetched in one reply.
-    pub(super) fn describe_resource_needs(&self, budgets: Budgets) -> String {
+    pub fn describe_resource_needs(&self, budgets: Budgets) -> String {
         let read = self.client.genesis().ok().and_then(|reply| Genesis::read(&reply.file?.0).ok());
         let Some((mut genesis, _)) = read else { return String::new() };
         genesis.limits.bytes_per_second = budgets.bytes_per_second;
@@ -130,7 +136,7 @@ impl OwnNode {
     /// Deletes an approval, and waits until it can no longer count. The replica announces its
     /// approvals in its reports for cuts, so a report that it has already sent may still carry this
     /// one. Fails if the shard has decided on the change meanwhile.
-    pub(crate) fn withdraw(&self, name: Name) -> anyhow::Result<String> {
+    pub fn withdraw(&self, name: Name) -> anyhow::Result<String> {
         let file = self.folder.file(name);
         let was_there =
             self.folder.remove(name).with_context(|| format!("deleting {}", file.display()))?;

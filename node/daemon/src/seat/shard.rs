@@ -4,22 +4,24 @@
 //! Once a quorum has approved a change, a cut announces it, and it can no longer be withdrawn. A
 //! candidate is a node that runs with new keys and waits to take over a seat.
 
-use crate::admin::table::columns;
 use anyhow::{Context as _, ensure};
 use smt_api::client::Client;
 use smt_api::methods::{GetNodeInfo, GetSeats};
 use smt_api::schema::{Change, Empty, NodeInfo, OwnApproval, Seat, Seats};
 use smt_api::wire::Hex32;
 use smt_base::output::{duration, one_line};
+use smt_base::table::columns;
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Fingerprint, Request};
 use smt_types::address::Hrp;
 use smt_types::{Budgets, PublicKey, Reconfiguration, Rules, SeatChange};
 use std::time::Duration;
 
-pub(crate) struct Shard {
+/// What a node reports about its shard's committee and the changes that are under way.
+pub struct Shard {
     pub(crate) info: NodeInfo,
-    pub(crate) seats: Seats,
+    /// The seats, with their approvals.
+    pub seats: Seats,
 }
 
 fn fingerprint_of(key: Hex32) -> Fingerprint {
@@ -37,7 +39,8 @@ fn name_of(change: &Change) -> Option<Name> {
         .or(change.end.map(|plan| Name::End(fingerprint_of(plan))))
 }
 
-pub(in crate::admin) fn signing(seat: &Seat) -> String {
+/// Describes whether a seat signs, or for how long it has been silent.
+pub fn signing(seat: &Seat) -> String {
     match (seat.signs, seat.silent_ms) {
         (None, _) => "a follower does not see who signs".to_owned(),
         (Some(true), _) => "votes".to_owned(),
@@ -53,14 +56,16 @@ pub(crate) fn is_named(change: &Change, name: Name) -> bool {
 }
 
 impl Shard {
-    pub(crate) fn ask(client: &Client) -> anyhow::Result<Shard> {
+    /// Asks a node about its shard.
+    pub fn ask(client: &Client) -> anyhow::Result<Shard> {
         Ok(Shard {
             info: client.call::<GetNodeInfo>(&Empty {})?,
             seats: client.call::<GetSeats>(&Empty {})?,
         })
     }
 
-    pub(crate) fn is_development(&self) -> bool {
+    /// Returns whether the shard belongs to a development network.
+    pub fn is_development(&self) -> bool {
         self.info.address_prefix == Hrp::Dev.as_str()
     }
 
@@ -69,7 +74,7 @@ impl Shard {
     }
 
     /// Returns the node's own seat, or `None` if the node is a follower.
-    pub(crate) fn own(&self) -> Option<&Seat> {
+    pub fn own(&self) -> Option<&Seat> {
         self.seat(self.info.replica)
     }
 
@@ -77,7 +82,8 @@ impl Shard {
         self.seats.approvals.iter().find(|approval| is_named(&approval.change, name))
     }
 
-    pub(crate) fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
+    /// Returns whether the node has seen a seat sign within about this many epochs.
+    pub fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
         let silent_ms = self.seat(replica).and_then(|seat| seat.silent_ms);
         silent_ms.is_some_and(|silent_ms| {
             silent_ms.0 <= epochs.saturating_mul(self.info.epoch_ms.into())
@@ -105,7 +111,7 @@ impl Shard {
     }
 
     /// Returns the change that a request asks for, or an error if this node cannot approve it.
-    pub(crate) fn check_request(&self, request: &Request) -> anyhow::Result<SeatChange> {
+    pub fn check_request(&self, request: &Request) -> anyhow::Result<SeatChange> {
         let (node, own) = (request.node, &self.info);
         let (key, fingerprint) = (Hex32(*request.keys.ed25519.as_bytes()), request.fingerprint());
         let (wanted, genesis) = (Hex32::from(request.genesis_hash), own.genesis_hash);
@@ -139,7 +145,8 @@ impl Shard {
         Ok(SeatChange { seat: node.replica, old, new: request.keys.clone() })
     }
 
-    pub(crate) fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
+    /// Fails unless the shard can change to the rules `new`.
+    pub fn check_rules(&self, new: Rules) -> anyhow::Result<()> {
         let Seats { rules, rules_known, .. } = self.seats;
         ensure!(
             new.0 > rules,
@@ -157,7 +164,7 @@ impl Shard {
 
     /// Returns the current budgets with the given rates of fuel and bytes per second, and with the
     /// next sequence number. Returns `None` if the shard already has these rates.
-    pub(crate) fn next_budgets(
+    pub fn next_budgets(
         &self,
         fuel: Option<u64>,
         bytes: Option<u64>,
@@ -174,7 +181,7 @@ impl Shard {
     }
 
     /// Returns the text of a dry run, which describes the shard and what `change` would do.
-    pub(crate) fn preview(&self, change: &Reconfiguration) -> String {
+    pub fn preview(&self, change: &Reconfiguration) -> String {
         let effect = match change {
             Reconfiguration::Seat(change) => {
                 let (seat, old) = (self.seat_label(change.seat.0), Fingerprint::from(&change.old));
@@ -213,7 +220,8 @@ impl Shard {
         )
     }
 
-    pub(crate) fn status(&self) -> String {
+    /// Formats the seats, rules and budgets, and who has approved which change.
+    pub fn status(&self) -> String {
         let Seats { seats, approvals, candidates, announced, since, .. } = &self.seats;
         let approved = seats
             .iter()

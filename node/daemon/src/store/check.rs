@@ -1,4 +1,4 @@
-//! `smt-node db check`: checks the store of a stopped node without changing it.
+//! Checks the store of a stopped node without changing it.
 //!
 //! The steps run in this order. A step is skipped if an earlier failure makes it pointless.
 //!
@@ -16,9 +16,6 @@
 
 use crate::run::replica_files::read_genesis;
 use anyhow::Context;
-use clap::Args;
-use serde_json::json;
-use smt_base::output;
 use smt_consensus::{Ledger as _, Network, stored};
 use smt_genesis::network_of;
 use smt_ledger::{LedgerError, ShardLedger};
@@ -29,48 +26,12 @@ use smt_types::message::{MAX_MESSAGE_BYTES, NodeId};
 use smt_types::{Canonical as _, Digest, Epoch, RealChecker, SnapshotHeader, Succession};
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
-use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::path::Path;
 use std::sync::Arc;
 
 /// The size of the block cache and write buffers, in bytes. It is small because each block is read
 /// only once.
 const CACHE_BYTES: usize = 32 << 20;
-
-#[derive(Debug, Args)]
-pub(super) struct Check {
-    /// The replica's state directory
-    #[arg(long, value_name = "DIR")]
-    state: PathBuf,
-    /// The network's genesis file
-    #[arg(long, value_name = "FILE")]
-    genesis: PathBuf,
-    /// Print one line of JSON instead of text
-    #[arg(long)]
-    json: bool,
-}
-
-impl Check {
-    /// The exit code is 1 if any step has found a fault.
-    pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
-        let Check { state, genesis, json } = self;
-        let findings = check(state, genesis)?;
-        let sound = findings.iter().all(|finding| finding.sound);
-        let text = if *json {
-            let list = findings
-                .iter()
-                .map(|f| json!({ "part": f.part, "sound": f.sound, "text": f.text }));
-            format!("{}\n", json!({ "sound": sound, "findings": list.collect::<Vec<_>>() }))
-        } else {
-            let line = |f: &Finding| {
-                format!("{:<4} {:<8} {}\n", if f.sound { "ok" } else { "BAD" }, f.part, f.text)
-            };
-            findings.iter().map(line).collect()
-        };
-        output::print(&text)?;
-        Ok(if sound { ExitCode::SUCCESS } else { ExitCode::FAILURE })
-    }
-}
 
 /// The result of one step.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,82 +1,61 @@
-//! `smt-node genesis export`: exports the stores of stopped nodes, from which a new genesis can
-//! continue their network.
+//! Exports the store of a stopped node, from which a new genesis can continue its network.
 
-use super::print;
-use crate::admin::check::owner;
+use super::check::owner;
 use crate::run::replica_files::read_genesis;
 use anyhow::{Context as _, anyhow};
-use clap::Args;
 use smt_archive::ArchivedNetwork;
 use smt_base::{durable, output};
 use smt_genesis::restart::export_file;
 use smt_replica::archiver::seal_all;
 use smt_replica::exported;
 use smt_replica::past::Past;
-use smt_restart::{Export, RECENT_CREDIT_BYTES};
+use smt_restart::Export;
 use smt_store::disk::Disk;
 use smt_store::{Examined, Store, StoreContext};
 use smt_types::Genesis;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The block cache for reading a store, in bytes.
 const CACHE_BYTES: usize = 64 << 20;
 
-#[derive(Debug, Args)]
-pub(super) struct ExportCommand {
-    /// The state directory of a stopped replica or follower. You can list several. A replica then
-    /// refuses to start, until you delete the file `exported` there
-    #[arg(long, value_name = "DIR", required = true, num_args = 1..)]
-    state: Vec<PathBuf>,
-    /// The genesis file of the network that has stopped
-    #[arg(long, value_name = "FILE")]
-    genesis: PathBuf,
-    /// Directory for the exports. Each is named SHARD-SEAT-HASH.export
-    #[arg(long, value_name = "DIR")]
-    out: PathBuf,
-    /// Also add the stores' history to the archive in this directory, for the new nodes to serve
-    #[arg(long, value_name = "DIR")]
-    archive: Option<PathBuf>,
-    /// Export all credits between shards that the store has, and not only those of about the last
-    /// 100,000 payments. Use it if the surviving store of another shard is far behind
-    #[arg(long)]
-    all_credits: bool,
-}
-
-impl ExportCommand {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
-        let old = old_network(&self.genesis)?;
-        let credit_bytes = if self.all_credits { usize::MAX } else { RECENT_CREDIT_BYTES };
-        for state in &self.state {
-            let (store, export) = read(state, &old, credit_bytes)?;
-            // A failed disk may be read-only. Its replica then cannot vote anyway.
-            if !export.node.is_follower()
-                && let Err(error) = exported::record(state)
-            {
-                output::say(&format!(
-                    "warning: cannot mark {} as exported, so make sure that its replica never \
+/// Exports the store in `state` into the directory `out`, marks a replica's store as exported, and
+/// adds the store's history to `archive`. `credit_bytes` limits the credits between shards.
+pub fn export(
+    state: &Path,
+    old: &ArchivedNetwork,
+    credit_bytes: usize,
+    out: &Path,
+    archive: Option<&Path>,
+) -> anyhow::Result<()> {
+    let (store, export) = read(state, old, credit_bytes)?;
+    // A failed disk may be read-only. Its replica then cannot vote anyway.
+    if !export.node.is_follower()
+        && let Err(error) = exported::record(state)
+    {
+        output::say(&format!(
+            "warning: cannot mark {} as exported, so make sure that its replica never \
                      starts again: {error}",
-                    state.display()
-                ));
-            }
-            write(&self.out, &old.genesis, &export)?;
-            let past = Past::open(store, &old, export.node.shard, self.archive.as_deref());
-            past.and_then(|past| seal_all(&past, &|_| true)).context("adding to --archive")?;
-        }
-        Ok(())
+            state.display()
+        ));
     }
+    write(out, &old.genesis, &export)?;
+    let past = Past::open(store, old, export.node.shard, archive);
+    past.and_then(|past| seal_all(&past, &|_| true)).context("adding to --archive")?;
+    Ok(())
 }
 
-pub(super) fn old_network(path: &Path) -> anyhow::Result<ArchivedNetwork> {
+/// Reads the genesis file of the network that has stopped.
+pub fn old_network(path: &Path) -> anyhow::Result<ArchivedNetwork> {
     ArchivedNetwork::new(read_genesis(path)?).with_context(|| path.display().to_string())
 }
 
-pub(super) fn store_context() -> StoreContext {
+pub(crate) fn store_context() -> StoreContext {
     StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2)
 }
 
 /// Opens the unused store in `state` for reading, and returns it with its export.
-pub(super) fn read(
+pub(crate) fn read(
     state: &Path,
     ArchivedNetwork { network, hash, .. }: &ArchivedNetwork,
     credit_bytes: usize,
@@ -94,7 +73,8 @@ pub(super) fn read(
     Ok((store, export.with_context(|| format!("cannot export {}", state.display()))?))
 }
 
-pub(super) fn write(out: &Path, genesis: &Genesis, export: &Export) -> anyhow::Result<()> {
+/// Writes an export into the directory `out`, and prints a line about it.
+pub fn write(out: &Path, genesis: &Genesis, export: &Export) -> anyhow::Result<()> {
     let (node, bytes) = (export.node, export_file(genesis, export));
     let seat = if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };
     // Several followers, or a seat's old and new machine, may export the same shard. The hash in
@@ -104,10 +84,10 @@ pub(super) fn write(out: &Path, genesis: &Genesis, export: &Export) -> anyhow::R
     let written = durable::make_dir(out).and_then(|()| durable::replace(&path, &bytes));
     written.with_context(|| format!("writing {}", path.display()))?;
     let (epoch, accounts) = (export.header().epoch, export.state.contents.accounts.len());
-    print(&format!(
+    Ok(output::print(&format!(
         "{}: shard {} at epoch {epoch}, {accounts} accounts, {} bytes",
         path.display(),
         node.shard,
         bytes.len()
-    ))
+    ))?)
 }

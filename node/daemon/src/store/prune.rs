@@ -1,15 +1,14 @@
-//! `smt-node db prune`: deletes old epochs from the store of a stopped node, as `--retain-epochs`
-//! does while a node runs.
+//! Deletes old epochs from the store of a stopped node, as `--retain-epochs` does while a node
+//! runs.
 //!
-//! The command prunes a copy of the store. The copy replaces the original only if it passes
+//! A copy of the store is pruned. The copy replaces the original only if it passes
 //! `db check` and has the same state. If anything fails before that, the store is unchanged.
 
 use super::check::{check, owner};
 use crate::run::replica_files::read_genesis;
 use crate::run::settings::check_retained;
 use anyhow::{Context, anyhow, bail, ensure};
-use clap::Args;
-use smt_base::output::{print, say};
+use smt_base::output::say;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::{Ledger as _, stored};
 use smt_genesis::network_of;
@@ -21,7 +20,6 @@ use smt_store::{Durability, Examined, Store, StoreContext};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Epoch};
 use std::path::PathBuf;
-use std::process::ExitCode;
 use std::sync::Arc;
 
 /// The size of the block cache and write buffers, in bytes.
@@ -30,24 +28,22 @@ const CACHE_BYTES: usize = 128 << 20;
 /// The number of commits between two progress reports.
 const REPORT_SLICES: u64 = 4096;
 
-#[derive(Debug, Args)]
-pub(super) struct Prune {
-    /// The replica's state directory
-    #[arg(long, value_name = "DIR")]
-    state: PathBuf,
-    /// The network's genesis file
-    #[arg(long, value_name = "FILE")]
-    genesis: PathBuf,
-    /// Delete payments older than N epochs; at least 64
-    #[arg(long, value_name = "N")]
-    retain_epochs: u64,
-    /// Also delete epochs that the node has not yet put into its archive
-    #[arg(long)]
-    also_unarchived: bool,
+/// A store to prune, and what to keep of it.
+#[derive(Debug)]
+pub struct Prune {
+    /// The node's state directory.
+    pub state: PathBuf,
+    /// The network's genesis file.
+    pub genesis: PathBuf,
+    /// The number of epochs to keep.
+    pub retain_epochs: u64,
+    /// Whether to delete epochs that the node's archive lacks.
+    pub also_unarchived: bool,
 }
 
 impl Prune {
-    pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
+    /// Prunes the store, and returns a line that tells the result.
+    pub fn run(&self) -> anyhow::Result<String> {
         let Prune { state, genesis, retain_epochs, .. } = self;
         check_retained(*retain_epochs)
             .map_err(|broken| anyhow!("--retain-epochs {retain_epochs}: {}", broken.rule))?;
@@ -72,12 +68,11 @@ impl Prune {
         Arc::into_inner(original).context("the store is still being read")?.replace_by_copy()?;
         let mib =
             |bytes: Option<u64>| bytes.map_or("?".to_owned(), |bytes| (bytes >> 20).to_string());
-        print(&format!(
+        Ok(format!(
             "{node} keeps payments from epoch {first} on; {} MiB before, {} MiB now; checked",
             mib(before),
             mib(after)
-        ))?;
-        Ok(ExitCode::SUCCESS)
+        ))
     }
 
     /// Copies the store, deletes the old epochs from the copy, and checks the copy. Epochs that the

@@ -1,5 +1,4 @@
-//! `smt-node db export` and `db import`: write a shard's state at one cut to a file, and create a
-//! new node's store from such a file.
+//! Writes a shard's state at one cut to a file, and creates a new node's store from such a file.
 //!
 //! An export reads either from running replicas, by state sync, or from the store of a stopped
 //! node.
@@ -7,9 +6,8 @@
 use crate::run::replica_files::ReplicaFiles;
 use crate::run::settings::bootnode;
 use anyhow::{Context, bail, ensure};
-use clap::Args;
 use smt_base::clock::Clock;
-use smt_base::output::{self, say};
+use smt_base::output::say;
 use smt_base::process;
 use smt_consensus::{Column, Ledger as _, Roster, channels, stored};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
@@ -37,52 +35,38 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The size of a store's block cache and write buffers, in bytes.
 const CACHE_BYTES: usize = 64 << 20;
 
-#[derive(Debug, Args)]
-pub(super) struct ExportCommand {
-    /// File to write. An existing file is not overwritten.
-    file: PathBuf,
+/// A snapshot to write.
+#[derive(Debug)]
+pub struct Export {
+    /// The file to create.
+    pub file: PathBuf,
     /// The network's genesis file.
-    #[arg(long, value_name = "FILE")]
-    genesis: PathBuf,
-    /// The shard to export (0.2.1, or root). Not needed with --keys.
-    #[arg(long, value_name = "SHARD", required_unless_present = "keys")]
-    shard: Option<String>,
-    /// Address of a running replica of the shard, /ip4/ADDRESS/tcp/PORT/p2p/PEER. May be repeated.
-    #[arg(
-        long,
-        value_name = "MULTIADDR",
-        required_unless_present = "state",
-        conflicts_with = "state"
-    )]
-    from: Vec<String>,
-    /// With --from on a closed network, a directory created by `smt-node init` whose peer id the
-    /// replicas admit.
-    #[arg(long, value_name = "DIR", requires = "from")]
-    identity: Option<PathBuf>,
-    /// State directory of a stopped node.
-    #[arg(long, value_name = "DIR")]
-    state: Option<PathBuf>,
-    /// Key file of the replica that --state belongs to. Without it, --state belongs to a follower.
-    #[arg(long, value_name = "FILE", requires = "state", conflicts_with = "shard")]
-    keys: Option<PathBuf>,
+    pub genesis: PathBuf,
+    /// The shard, unless `keys` determines it.
+    pub shard: Option<String>,
+    /// The addresses of running replicas to read from, if there is no `state`.
+    pub from: Vec<String>,
+    /// A directory with an identity that the replicas of a closed network admit.
+    pub identity: Option<PathBuf>,
+    /// The state directory of a stopped node to read from.
+    pub state: Option<PathBuf>,
+    /// The key file of that node, unless it is a follower.
+    pub keys: Option<PathBuf>,
 }
 
-#[derive(Debug, Args)]
-pub(super) struct ImportCommand {
+/// A store to create from a snapshot.
+#[derive(Debug)]
+pub struct Import {
     /// The snapshot.
-    file: PathBuf,
+    pub file: PathBuf,
     /// The network's genesis file.
-    #[arg(long, value_name = "FILE")]
-    genesis: PathBuf,
-    /// State directory to create the store in. It must not have one yet.
-    #[arg(long, value_name = "DIR")]
-    state: PathBuf,
-    /// Key file of the replica that will use the store.
-    #[arg(long, value_name = "FILE", required_unless_present = "follow")]
-    keys: Option<PathBuf>,
-    /// Create the store for a follower of this shard.
-    #[arg(long, value_name = "SHARD", conflicts_with = "keys")]
-    follow: Option<String>,
+    pub genesis: PathBuf,
+    /// A state directory that has no store yet.
+    pub state: PathBuf,
+    /// The key file of the replica that will use the store.
+    pub keys: Option<PathBuf>,
+    /// The shard, if a follower will use the store.
+    pub follow: Option<String>,
 }
 
 /// Reads the files of the replica with the key file `keys`, or of a follower of `shard` if there is
@@ -99,8 +83,9 @@ fn read_node_files(
     })
 }
 
-impl ExportCommand {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
+impl Export {
+    /// Does the work, and returns a line that tells the result.
+    pub fn run(&self) -> anyhow::Result<String> {
         ensure!(
             fs::symlink_metadata(&self.file).is_err(),
             "{} already exists and is not overwritten",
@@ -118,9 +103,7 @@ impl ExportCommand {
         };
         fs::rename(&part, &self.file).with_context(|| format!("naming {}", self.file.display()))?;
         let (bytes, file) = (fs::metadata(&self.file)?.len(), self.file.display());
-        print(&format!(
-            "shard {shard}, epoch {epoch}: {accounts} accounts, {bytes} bytes in {file}"
-        ))
+        Ok(format!("shard {shard}, epoch {epoch}: {accounts} accounts, {bytes} bytes in {file}"))
     }
 
     /// Fetches a snapshot from running replicas into the file `part`. Returns its shard, epoch and
@@ -316,8 +299,9 @@ fn export_from_store(
     Ok((shard.to_string(), epoch.0, ledger.account_count()))
 }
 
-impl ImportCommand {
-    pub(super) fn run(&self) -> anyhow::Result<()> {
+impl Import {
+    /// Does the work, and returns a line that tells the result.
+    pub fn run(&self) -> anyhow::Result<String> {
         let state = &self.state;
         ensure!(
             !Store::exists(state),
@@ -346,13 +330,9 @@ impl ImportCommand {
             anyhow::Ok(disk.commit(Durability::Synced)?)
         })?;
         let (epoch, accounts) = (snapshot.ledger.epoch().0, snapshot.ledger.account_count());
-        print(&format!(
+        Ok(format!(
             "{node} continues from epoch {epoch} with {accounts} accounts, in {}",
             state.display()
         ))
     }
-}
-
-fn print(text: &str) -> anyhow::Result<()> {
-    output::print(text).context("writing to standard output")
 }

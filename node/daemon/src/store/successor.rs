@@ -5,7 +5,7 @@
 //! that has lost its store must not vote as if it were new.
 
 use super::export;
-use crate::admin::seat::node::OwnNode;
+use crate::seat::node::OwnNode;
 use anyhow::ensure;
 use smt_archive::rows::time_text;
 use smt_archive::{ArchivedNetwork, Span};
@@ -27,9 +27,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// A copy of a running node's store. It is deleted when this value is dropped.
-pub(super) struct OldStore {
+pub struct OldStore {
     network: ArchivedNetwork,
-    pub(super) node: NodeId,
+    /// The node that the store belongs to.
+    pub node: NodeId,
     epoch: Epoch,
     store: Arc<Store>,
     /// The node's state directory, as an absolute path.
@@ -40,10 +41,7 @@ pub(super) struct OldStore {
 
 impl OldStore {
     /// Lets the node copy its store, and returns that copy with its export.
-    pub(super) fn copy(
-        node: &OwnNode,
-        old: &ArchivedNetwork,
-    ) -> anyhow::Result<(OldStore, Export)> {
+    pub fn copy(node: &OwnNode, old: &ArchivedNetwork) -> anyhow::Result<(OldStore, Export)> {
         let state = node.state().canonicalize()?;
         let archive = node.copy_store()?.map(fs::canonicalize).transpose()?;
         let (store, export) = export::read(&Store::copy_dir(&state), old, RECENT_CREDIT_BYTES)?;
@@ -52,7 +50,7 @@ impl OldStore {
     }
 
     /// Returns the plan for which the shard has ended, as the cut before its last has announced it.
-    pub(super) fn plan(&self) -> Option<Digest> {
+    pub fn plan(&self) -> Option<Digest> {
         let before = Epoch(self.epoch.0.checked_sub(1)?);
         match stored::decision(&Disk::new(self.store.clone()), before)?.value.announced? {
             Reconfiguration::End(plan) => Some(plan),
@@ -69,7 +67,7 @@ impl OldStore {
     }
 
     /// Describes the history that neither the store nor the archive has, if there is any.
-    pub(super) fn lacking_history(&self) -> anyhow::Result<Option<String>> {
+    pub fn lacking_history(&self) -> anyhow::Result<Option<String>> {
         let past = self.past(Some(self.archive.as_ref().unwrap_or(&self.inner_archive())))?;
         let known = &past.in_store() | &past.in_files();
         let all = Span { first: 1, last: known.last().map_or(0, |run| *run.end()) };
@@ -89,7 +87,7 @@ impl OldStore {
     }
 
     /// Returns the flag with which a node in the new directory `state` continues this archive.
-    pub(super) fn archive_flag(&self, state: &Path) -> String {
+    pub fn archive_flag(&self, state: &Path) -> String {
         let outer = self.archive.clone().filter(|dir| !dir.starts_with(&self.state));
         format!(" --archive {}", outer.unwrap_or(state.join(DEFAULT_DIR)).display())
     }
@@ -126,19 +124,21 @@ impl Drop for OldStore {
 }
 
 /// A seat of the new network.
-pub(super) struct Seat {
+pub struct Seat {
     node: NodeId,
     /// The name of its key file.
-    pub(super) keys: String,
+    pub keys: String,
 }
 
 impl Seat {
-    pub(super) fn name(&self) -> PathBuf {
+    /// Returns the name of the seat's key file, without its extension.
+    pub fn name(&self) -> PathBuf {
         Path::new(&self.keys).with_extension("")
     }
 }
 
-pub(super) fn seats_of(book: &AddressBook, operator: &str) -> Vec<Seat> {
+/// Returns the seats that the address book gives to `operator`.
+pub fn seats_of(book: &AddressBook, operator: &str) -> Vec<Seat> {
     let own = book
         .assignments
         .iter()
@@ -148,11 +148,7 @@ pub(super) fn seats_of(book: &AddressBook, operator: &str) -> Vec<Seat> {
 
 /// Returns the store from which `seat`, one of the operator's `own`, continues. It is one of the
 /// old shard that has contained the seat's. Several seats of one shard each take their own.
-pub(super) fn source_of<'a>(
-    seat: &Seat,
-    own: &[Seat],
-    stores: &'a [OldStore],
-) -> Option<&'a OldStore> {
+pub fn source_of<'a>(seat: &Seat, own: &[Seat], stores: &'a [OldStore]) -> Option<&'a OldStore> {
     let is_only = own.iter().filter(|other| other.node.shard == seat.node.shard).count() == 1;
     let fitting = stores.iter().filter(|old| is_only || old.node.replica == seat.node.replica);
     fitting.filter(|old| old.has_contained(seat)).min_by_key(|old| old.node)
@@ -163,7 +159,7 @@ pub(super) fn source_of<'a>(
 ///
 /// It is completed under a temporary name. A marker file in the shard's old state directories then records
 /// that the first start is granted, and only after that does it get its name.
-pub(super) fn prepare(
+pub fn prepare(
     (seat, hash): (&Seat, Digest),
     (source, stores): (&OldStore, &[OldStore]),
     dir: &Path,

@@ -1,8 +1,8 @@
 //! The network that `object dev` starts if none runs on this machine.
 
-use crate::installation;
 use crate::object::cli::Dev;
 use smt_base::output::{Exit, Failure};
+use smt_daemon::installation;
 use std::io::{BufRead as _, BufReader};
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};

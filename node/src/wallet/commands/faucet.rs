@@ -1,6 +1,6 @@
 //! `smt-node wallet faucet`: requests money from a faucet, and waits until it arrives.
 
-use super::{Context, account_or_only_key, balance_of};
+use super::{Context, account_or_only_key};
 use crate::wallet::cli::Faucet;
 use serde_json::json;
 use smt_api::error::ErrorKind;
@@ -49,7 +49,7 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
         };
         Some(Vec::from_iter(entries.into_iter().filter(is_grant).map(|entry| entry.id)))
     };
-    let (before, earlier) = (balance_of(&context.remote, &address)?, grants());
+    let (before, earlier) = (context.remote.balance(&address)?, grants());
     let timeout = Duration::from_secs(flags.timeout.into());
     let started = Instant::now();
     say(&format!("asking the faucet at {}", faucet.url()?));
@@ -84,7 +84,7 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     // that node, and it may lag behind the faucet's node.
     let balance = poll(started, timeout, || {
         let is_listed = grants().is_some_and(|ids| ids.contains(&id));
-        let balance = balance_of(&context.remote, &address).ok()?;
+        let balance = context.remote.balance(&address).ok()?;
         (is_listed || balance >= before.saturating_add(amount)).then_some(balance)
     });
     let balance = balance.map_err(|failure| failure.with("id", json!(id)))?;

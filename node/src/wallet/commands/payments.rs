@@ -3,7 +3,7 @@
 //! safe.
 
 use super::outcome::{announce_fee, paid_report, patience, until_proven};
-use super::{Context, memo_text, network_of, payee_of, payer_seed, signing_seed, silence};
+use super::{Context, memo_text, network_of, payee_of, payer_seed, silence};
 use crate::wallet::cli::{Send, Sum, Wait, What};
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, confirm, say};
@@ -14,26 +14,12 @@ use smt_types::{Address, Amount};
 use smt_wallet::IntoFailure as _;
 use smt_wallet::assets;
 use smt_wallet::ids::{CALL, Once, Request};
-use smt_wallet::keyring::Keyring;
-use smt_wallet::keystore::KeyName;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use smt_wallet::request::WalletRequest;
-use smt_wallet::secret::{PassphraseSource, Seed};
+use smt_wallet::secret::Seed;
 use smt_wallet::send::{Sender, Terms, failed};
-use std::path::Path;
 use std::time::Duration;
-
-/// Loads the signing key, which may prompt for a passphrase. Call this before taking any lock.
-pub(crate) fn signing_key(
-    keyring: &Keyring,
-    from: Option<&KeyName>,
-    key_file: Option<&Path>,
-    passphrase: &PassphraseSource,
-) -> Result<SecretKey, Failure> {
-    signing_seed(keyring, from, key_file, passphrase)
-        .map(|seed| SecretKey::from_seed(*seed.as_bytes()))
-}
 
 pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Report, Failure> {
     let network = network_of(context, flags)?;

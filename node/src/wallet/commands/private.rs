@@ -18,6 +18,8 @@ use smt_wallet::ids::Once;
 use smt_wallet::keyring::Keyring;
 use smt_wallet::network::Network;
 use smt_wallet::secret::{PassphraseSource, Seeds, read_words};
+use smt_workbench::pool::{buy_gas, create_pool};
+use smt_workbench::signer::Signer;
 use std::time::Duration;
 
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
@@ -53,7 +55,9 @@ pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Fa
             "warning: everybody will see that the key of --gas-from has made this withdrawal, and \
              any merges of notes for it",
         );
-        (context.objects.buy_gas)(&context.choice, &node, &NetworkPool::of(&node)?, flags)
+        let (from, passphrase) = (flags.gas_from.clone(), flags.payer.passphrase.clone());
+        let signer = Signer { from, key_file: None, passphrase };
+        buy_gas(&context.dir, &node, &NetworkPool::of(&node)?, &signer, flags.yes)
     };
     let is_free = node.network().genesis().limits.prices.is_none();
     if flags.gas_from.is_some() && is_free {
@@ -146,7 +150,10 @@ pub(super) fn pool(context: &Context, flags: &Pool) -> Result<Report, Failure> {
         return report::pool(&node, &existing_pool(context, &node)?);
     };
     let pool = NetworkPool::of(&node)?;
-    (context.objects.create_pool)(&context.choice, &node, &pool, Some(flags))?;
+    let Payer { from, key_file, passphrase } = &flags.payer;
+    let signer =
+        Signer { from: from.clone(), key_file: key_file.clone(), passphrase: passphrase.clone() };
+    create_pool(&context.dir, &node, &pool, flags.file.as_deref(), Some((&signer, flags.yes)))?;
     report::pool(&node, &pool)
 }
 
@@ -160,9 +167,8 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
         false if node.network().genesis().pool.is_none() => {
             say("creating this development network's shielded pool; that happens once, and costs \
                  you nothing");
-            // `quietly` hides the progress messages, and `None` stands for the absent flags of
-            // `wallet pool create`.
-            quietly(|| (context.objects.create_pool)(&context.choice, node, &pool, None))?;
+            // `quietly` hides the progress messages.
+            quietly(|| create_pool(&context.dir, node, &pool, None, None))?;
         }
         false => {
             let text = "the node says that nobody has created the network's pool yet; anybody who \

@@ -19,6 +19,7 @@ use smt_types::{Address, Canonical as _, Digest, Receipt};
 use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
 use smt_wallet::{assets, receipts};
+use smt_workbench::assets::holding;
 use std::collections::BTreeMap;
 
 pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
@@ -67,14 +68,13 @@ fn holdings(
 ) -> impl Iterator<Item = (String, Value)> {
     assets::list(network).into_iter().map(move |asset| {
         let address = network.show(&asset);
-        let (text, json) =
-            match (context.objects.holding)(&context.choice, &context.remote, &asset, holder) {
-                Ok(held) => (held.human, held.json),
-                Err(failure) => (
-                    format!("unknown, because {}", failure.message),
-                    json!({ "asset": address, "error": failure.kind }),
-                ),
-            };
+        let (text, json) = match holding(&context.dir, &context.remote, &asset, holder) {
+            Ok(held) => (held.human, held.json),
+            Err(failure) => (
+                format!("unknown, because {}", failure.message),
+                json!({ "asset": address, "error": failure.kind }),
+            ),
+        };
         (format!("  {address}  {}", one_line(&text)), json)
     })
 }

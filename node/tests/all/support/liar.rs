@@ -36,7 +36,7 @@ impl Inside {
         let settings = command.unwrap().settings(None).unwrap();
         let mut builder = tokio::runtime::Builder::new_multi_thread();
         let runtime = builder.worker_threads(1).enable_all().build().unwrap();
-        let started = smt_node::run::start(settings.settings(), Instant::now(), wrapper);
+        let started = smt_daemon::run::start(settings.settings(), Instant::now(), wrapper);
         let (member, discovery, _) = runtime.block_on(started).unwrap();
         Inside { runtime, member: Some(member), discovery: discovery.abort_handle() }
     }

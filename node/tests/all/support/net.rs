@@ -15,11 +15,11 @@ use smt_api::schema::{
     SubmitOutcome, SubmitTransaction, SubmitTransactions, Submitted, Transaction, WaitFor,
 };
 use smt_api::wire::{AddressText, Decimal, HexBytes};
+use smt_daemon::dev::state::StateDir;
+use smt_daemon::dev::{DevNetwork, DevOptions};
 use smt_genesis::Shape;
 use smt_harness::{Signal, ports, probe};
 use smt_ledger::objects::KeyValue;
-use smt_node::dev::state::StateDir;
-use smt_node::dev::{DevNetwork, DevOptions};
 use smt_types::address::Hrp;
 use smt_types::crypto::{Field, SecretKey};
 use smt_types::hierarchy::global_root;

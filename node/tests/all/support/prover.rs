@@ -11,7 +11,7 @@ use serde_json::Value;
 use smt_api::schema::{TriangleProof as Wire, TriangleProofQuery};
 use smt_api::wire::HexBytes;
 use smt_api::{ClientError, methods};
-use smt_node::prove::source::Source;
+use smt_daemon::prove::source::Source;
 use smt_proofs::{Action, Below, Circuit, Job, RoundProof, Settings, Source as _, Worker};
 use smt_types::claim::{Claim, TriangleProof};
 use smt_types::{Canonical as _, Digest, ShardAddress, SnapshotHeader};

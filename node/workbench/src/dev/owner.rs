@@ -17,13 +17,13 @@ use smt_types::{
 /// The canonical bytes of a record without its signature.
 #[derive(Deserialize)]
 #[serde(tag = "domain", content = "record", rename_all = "lowercase")]
-pub(super) enum Unsigned {
+pub(crate) enum Unsigned {
     Operation(HexBytes),
     Login(HexBytes),
 }
 
 /// The owner's key, with the only network and object for which it signs.
-pub(super) struct Owner {
+pub struct Owner {
     key: SecretKey,
     network: NetworkId,
     genesis_hash: Digest,
@@ -33,7 +33,7 @@ pub(super) struct Owner {
 impl Owner {
     /// Returns `None` unless the network is a development network. `network` and `genesis_hash`
     /// must come from a verified genesis file.
-    pub(super) fn new(
+    pub fn new(
         key: SecretKey,
         network: NetworkId,
         genesis_hash: Digest,
@@ -47,11 +47,12 @@ impl Owner {
         })
     }
 
-    pub(super) fn public(&self) -> PublicKey {
+    /// Returns the key that owns the object.
+    pub fn public(&self) -> PublicKey {
         self.key.public()
     }
 
-    pub(super) fn sign(&self, unsigned: &Unsigned) -> Result<Signature, &'static str> {
+    pub(crate) fn sign(&self, unsigned: &Unsigned) -> Result<Signature, &'static str> {
         match unsigned {
             Unsigned::Operation(bytes) => {
                 let operation = Operation::from_bytes(&bytes.0, MAX_OPERATION_BYTES)

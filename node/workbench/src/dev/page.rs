@@ -1,8 +1,7 @@
 //! Keeps an application's generated clients and its web page up to date during `object dev`.
 
-use crate::object::cli::Client;
-use crate::object::client::write_for_folder;
-use crate::object::session::usage;
+use crate::client::{Client, write_for_folder};
+use crate::session::usage;
 use clap::ValueEnum as _;
 use serde_json::Value;
 use smt_base::output::{Exit, Failure, say};
@@ -16,7 +15,7 @@ use std::process::{Child, Command, Stdio};
 /// Generates typed clients from `description`, the interface of the program in `folder`. The table
 /// `package.metadata.smt.clients` in its `Cargo.toml` maps each wanted language to an output
 /// folder.
-pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<(), Failure> {
+pub fn write_clients(folder: &Path, description: &Description) -> Result<(), Failure> {
     let manifest: Option<Value> =
         read_to_string(folder.join("Cargo.toml")).ok().and_then(|text| toml::from_str(&text).ok());
     let Some(clients) =
@@ -44,12 +43,12 @@ pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<
 
 /// A shell that runs `npm run watch`, and stops it when the shell's standard input is closed. The
 /// system closes that pipe when this process exits, even by SIGKILL.
-pub(super) struct Bundler(Child);
+pub struct Bundler(Child);
 
 impl Bundler {
     /// Installs the page's packages if they are missing, and starts the `watch` script. Returns
     /// `None` if the folder has no such script.
-    pub(super) fn start(folder: &Path) -> Result<Option<Bundler>, Failure> {
+    pub fn start(folder: &Path) -> Result<Option<Bundler>, Failure> {
         let Ok(text) = read_to_string(folder.join("package.json")) else { return Ok(None) };
         let manifest: Value = serde_json::from_str(&text)
             .map_err(|error| failed(format!("package.json: {error}")))?;

@@ -39,7 +39,8 @@ const WORKBENCH: &str = "object.html";
 /// anything.
 const OWN_POLICY: &str = "object-src 'none'; base-uri 'self'; frame-ancestors 'self'";
 
-pub(super) struct Site {
+/// What the server serves: the program's files, its workbench and the current state of both.
+pub struct Site {
     folder: PathBuf,
     /// The object's own host name, or `None` if browsers are not redirected.
     host: Option<String>,
@@ -50,10 +51,13 @@ pub(super) struct Site {
     object: Mutex<Map<String, Value>>,
 }
 
+/// The state of the newest build, as the page shows it.
 #[derive(Serialize)]
 #[serde(tag = "state", content = "message", rename_all = "lowercase")]
-pub(super) enum Build {
+pub enum Build {
+    /// The compiler is running.
     Building,
+    /// The object runs the newest sources.
     Ok,
     /// The compiler's errors, or why the upgrade was refused.
     Failed(String),
@@ -62,7 +66,7 @@ pub(super) enum Build {
 impl Site {
     /// Creates the site. Its host name is derived from `identity`, which must be unique among the
     /// objects of all networks. With `None`, the site has no origin of its own.
-    pub(super) fn new(
+    pub fn new(
         folder: &Path,
         identity: Option<&[u8]>,
         workbench: String,
@@ -79,17 +83,19 @@ impl Site {
 
     /// Sets these fields of `/object.json`, which tells pages where the object is and what it
     /// offers.
-    pub(super) fn show(&self, fields: Value) {
+    pub fn show(&self, fields: Value) {
         if let Value::Object(fields) = fields {
             self.object.lock().unwrap_or_else(PoisonError::into_inner).extend(fields);
         }
     }
 
-    pub(super) fn show_build(&self, build: &Build) {
+    /// Tells the open pages how the newest build stands.
+    pub fn show_build(&self, build: &Build) {
         self.show(json!({ "build": build }));
     }
 
-    pub(super) fn urls(&self, port: u16) -> String {
+    /// Returns the addresses of the page and its workbench, as lines for the user.
+    pub fn urls(&self, port: u16) -> String {
         let url = format!("http://localhost:{port}");
         match self.find(Path::new("index.html")) {
             Some(_) => format!("  {url}\n\nIts workbench is at {url}/{WORKBENCH}"),
@@ -126,7 +132,7 @@ impl Site {
 
 /// Serves the site on a background thread until the process exits. Uses the first free port
 /// starting at `first`, and returns that port.
-pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
+pub fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
     let failed = |error: std::io::Error| {
         Failure::text(Exit::Failed, "port", format!("no page can be served: {error}"))
     };

@@ -1,6 +1,6 @@
 //! Builds a program for `object dev`, and detects by polling when an input of that build changes.
 
-use crate::object::build::compile_with_trace;
+use crate::build::compile_with_trace;
 use smt_base::output::Failure;
 use smt_compile::Trace;
 use smt_compile::files::{changed_at, walk};
@@ -15,7 +15,7 @@ type Stamps = BTreeMap<PathBuf, ((i64, i64), u64)>;
 
 /// The sources of a program: its own, those of its path dependencies, included files, manifests and
 /// cargo's settings.
-pub(super) struct Sources {
+pub struct Sources {
     folder: PathBuf,
     /// The files and folders that any build so far has read, and the last build's errors.
     trace: Trace,
@@ -24,12 +24,13 @@ pub(super) struct Sources {
 }
 
 impl Sources {
-    pub(super) fn new(folder: &Path) -> Sources {
+    /// Watches the program in `folder`, which has not been built yet.
+    pub fn new(folder: &Path) -> Sources {
         Sources { folder: folder.to_owned(), trace: Trace::default(), built: Stamps::new() }
     }
 
     /// A file that is saved during the build counts as changed afterwards.
-    pub(super) fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
+    pub fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
         let (before, started) = (self.stamps(), SystemTime::now());
         let built = compile_with_trace(&self.folder, &mut self.trace);
         let was_saved = |file: &Path| {
@@ -47,12 +48,13 @@ impl Sources {
         built
     }
 
-    pub(super) fn errors(&self) -> &str {
+    /// Returns the compiler's errors of the last build.
+    pub fn errors(&self) -> &str {
         &self.trace.errors
     }
 
     /// Returns whether a file has been changed, added or removed since the last build began.
-    pub(super) fn have_changed(&self) -> bool {
+    pub fn have_changed(&self) -> bool {
         self.stamps() != self.built
     }
 
