@@ -1,6 +1,6 @@
 //! The table of all JSON-RPC methods, which is the macro `for_each_method!`.
 //!
-//! `ARCHITECTURE.md` has the recipe for a new method.
+//! `docs/internals/recipes.md` has the recipe for a new method.
 
 use super::error::ErrorKind::*;
 use crate::access::Audience;
