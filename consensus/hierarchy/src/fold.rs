@@ -344,10 +344,10 @@ impl Hierarchy {
     /// missing parts.
     fn advance_round(&mut self, now: u64, number: u64, out: &mut Vec<Effect>) {
         let mut triangle = self.me.shard;
-        if triangle.level() == 0 {
-            if let Part::Known(whole) | Part::StandIn(whole) = self.part(now, number, &triangle) {
-                self.record_fold(now, number, whole, Vec::new(), out);
-            }
+        if triangle.level() == 0
+            && let Part::Known(whole) | Part::StandIn(whole) = self.part(now, number, &triangle)
+        {
+            self.record_fold(now, number, whole, Vec::new(), out);
         }
         while let Some(parent) = triangle.parent() {
             let mut parts = Vec::new();

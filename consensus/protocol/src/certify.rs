@@ -26,7 +26,6 @@ pub(crate) mod thrifty;
 pub(crate) mod voter;
 
 use crate::index::Index;
-use crate::planted::{Bug, planted};
 use crate::ports::{Known, Ledger, Reader};
 use crate::stored;
 use crate::table::Table;
@@ -254,8 +253,6 @@ pub(crate) struct Certify {
     /// The contested slots that our reports for the next cut list.
     pub(crate) frozen: BTreeSet<Slot>,
     pub(crate) locks: locks::Locks,
-    /// The batches that a cut has listed, only for `Bug::ForgetLateBits`.
-    pub(crate) listed: BTreeSet<Digest>,
 }
 
 impl Certify {
@@ -318,10 +315,7 @@ impl Certify {
     /// Returns the payments that the next report lists: all that are applied here and are in no
     /// cut, even if an earlier cut included other payments of their batch.
     pub(crate) fn unjoined_bits(&self) -> Vec<BatchBits> {
-        let is_left_out =
-            |header: &Digest| planted(Bug::ForgetLateBits) && self.listed.contains(header);
-        let live = self.batches.iter().filter(|(header, _)| !is_left_out(header));
-        let entries = live.map(|(header, state)| {
+        let entries = self.batches.iter().map(|(header, state)| {
             let (gateway, number) = (state.batch.header.gateway, state.batch.header.number);
             BatchBits {
                 gateway,
@@ -333,32 +327,5 @@ impl Certify {
         let mut entries: Vec<BatchBits> = entries.filter(|entry| !entry.bits.is_empty()).collect();
         entries.sort_by_key(BatchBits::key);
         entries
-    }
-
-    /// Implements [`Bug::UnionByCounts`]. For each gateway, this finds the highest batch number in
-    /// `bits`. It returns all locally certified payments of the batches up to that number, instead
-    /// of exactly the payments that `bits` lists.
-    pub(crate) fn bits_up_to_counts(&self, bits: &[BatchBits]) -> Vec<BatchBits> {
-        let mut top: BTreeMap<ReplicaIndex, BatchNumber> = BTreeMap::new();
-        for entry in bits {
-            let known = top.entry(entry.gateway).or_insert(entry.number);
-            *known = (*known).max(entry.number);
-        }
-        let mut out = Vec::new();
-        for ((gateway, number), header) in &self.numbers {
-            let Some(state) = self.batches.get(header) else { continue };
-            if top.get(gateway).is_some_and(|highest| number <= highest)
-                && !state.certified.is_empty()
-            {
-                let entry = BatchBits {
-                    gateway: *gateway,
-                    number: *number,
-                    header: *header,
-                    bits: state.certified.clone(),
-                };
-                out.push(entry);
-            }
-        }
-        out
     }
 }

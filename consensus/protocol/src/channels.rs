@@ -124,9 +124,7 @@ fn is_adoptable(cx: &Cx<'_>, stamp: Stamp) -> bool {
 /// catch up. They wait only if the stamp is slightly ahead. A stamp that is further ahead comes
 /// from a wrong clock, so it is ignored and the credits are consumed at once.
 fn is_early(cx: &Cx<'_>, stamp: Stamp) -> bool {
-    !is_adoptable(cx, stamp)
-        && (cx.clocks.check(cx.now, Limit::Vote, stamp).is_some()
-            || planted(Bug::WaitForSourceClock))
+    !is_adoptable(cx, stamp) && cx.clocks.check(cx.now, Limit::Vote, stamp).is_some()
 }
 
 impl Channels {

@@ -18,7 +18,6 @@
 //!
 //! The wall clock runs faster than that, so it eventually catches up.
 
-use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::cut::Decision;
 use smt_types::header::CertifiedHeader;
@@ -135,7 +134,7 @@ impl Clocks {
     /// Returns the stamp that a proposer's next value must exceed, regardless of its wall clock.
     /// This makes the shard's time advance at half speed while it is ahead.
     pub(crate) fn least_next_cut(&self, now: u64) -> Stamp {
-        Stamp::at(self.paced_us(now, if planted(Bug::TimeStandsStill) { 0 } else { 2 }))
+        Stamp::at(self.paced_us(now, 2))
     }
 
     pub(crate) fn stamp(&mut self, now: u64) -> Option<Stamp> {
@@ -157,16 +156,15 @@ impl Clocks {
 
     /// Returns the stamp as checked, or `None` if it is further ahead than `limit` allows.
     pub(crate) fn check(&self, now: u64, limit: Limit, stamp: Stamp) -> Option<Checked> {
-        let step = if planted(Bug::MovingClockLimit) { MAX_DRIFT_US } else { STEP_US };
         // The stamp passes if it is at most `drift_us` ahead of the wall clock, or at most
         // `step_us` above the shard's time or `causes_us`.
         let (drift_us, causes_us, step_us) = match limit {
-            Limit::Vote => (MAX_DRIFT_US, 0, step),
-            Limit::Merge => (MAX_DRIFT_US / 2, 0, step / 2),
-            Limit::Own => (3 * MAX_DRIFT_US, 0, step),
-            Limit::Report(causes) => (MAX_DRIFT_US / 2, causes.height(), step / 2),
+            Limit::Vote => (MAX_DRIFT_US, 0, STEP_US),
+            Limit::Merge => (MAX_DRIFT_US / 2, 0, STEP_US / 2),
+            Limit::Own => (3 * MAX_DRIFT_US, 0, STEP_US),
+            Limit::Report(causes) => (MAX_DRIFT_US / 2, causes.height(), STEP_US / 2),
             Limit::Value(causes) => {
-                (MAX_DRIFT_US, causes.height().max(self.paced_us(now, 3)), step)
+                (MAX_DRIFT_US, causes.height().max(self.paced_us(now, 3)), STEP_US)
             }
         };
         let latest =

@@ -8,7 +8,6 @@
 //! The replica repeats the comparison every ten seconds, and at once if its clock might have
 //! jumped.
 
-use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::message::{NodeId, Time};
 use smt_types::{Committee, ReplicaIndex};
@@ -85,7 +84,7 @@ impl PeerClocks {
     }
 
     pub(crate) fn allows_signing(&self) -> bool {
-        self.status.is_confirmed || planted(Bug::SignWithWrongClock)
+        self.status.is_confirmed
     }
 
     /// Discards all comparisons after a long gap between steps, because the clock may have jumped.

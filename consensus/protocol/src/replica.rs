@@ -22,7 +22,6 @@ use crate::fetch::Fetcher;
 use crate::order::Order;
 use crate::parts::Parts;
 use crate::peer_clocks::PeerClocks;
-use crate::planted::{Bug, planted};
 use crate::ports::{Ledger, Reader};
 use crate::right_to_vote::on_met;
 use crate::stored;
@@ -300,9 +299,7 @@ fn role(
     reader: &dyn Reader,
 ) -> (NodeId, Voting) {
     if committee.seats(seat.replica, key) && known.newest().seats(seat.replica, key) {
-        if is_store_newer_than_seat(seat.replica, key, known, reader)
-            && !planted(Bug::VoteFromAbsentState)
-        {
+        if is_store_newer_than_seat(seat.replica, key, known, reader) {
             let reason = "its key had the seat before it first ran with this store, so the store \
                           may lack records that the key has signed";
             return (seat, Voting::No(reason.to_owned()));

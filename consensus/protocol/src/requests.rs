@@ -177,7 +177,7 @@ impl Requests {
         let epoch = cx.ledger.epoch();
         let stored: Option<Span> = stored::get(cx.reader, Column::Kept, SPAN);
         let (mut span, mut adopted) = (stored.unwrap_or_default(), Vec::new());
-        if stored.is_none_or(|span| span.epoch != epoch) && !planted(Bug::FetchWithoutFloor) {
+        if stored.is_none_or(|span| span.epoch != epoch) {
             span.floor_us = span.floor_us.max(newest_us);
             let new = ahead.iter().filter(|(key, _)| stored::request(cx.reader, key).is_none());
             adopted.extend(new.map(|(key, payment)| stored::put_request(key, payment)));
@@ -239,8 +239,7 @@ impl Requests {
         };
         let used = self.recent_use(payer, id).or_else(stored);
         let Span { floor_us, lowered_us, .. } = self.span;
-        let is_too_old = time_us < floor_us
-            || (time_us == floor_us && !planted(Bug::AcceptIdAtFloor))
+        let is_too_old = time_us <= floor_us
             || (now.saturating_add(AHEAD_US_MAX) < time_us && time_us <= lowered_us);
         used.map(Spent::By).or(is_too_old.then_some(Spent::TooOld))
     }
@@ -259,7 +258,7 @@ impl Requests {
     }
 
     pub(crate) fn add_applied(&mut self, payer: &Address, id: RequestId, payment: PaymentId) {
-        if let Some(key) = RequestKey::new(payer, id).filter(|_| !planted(Bug::IgnoreAppliedIds)) {
+        if let Some(key) = RequestKey::new(payer, id) {
             self.recent.insert(key, Use { payment, epoch: None });
         }
     }
@@ -296,7 +295,7 @@ impl Requests {
         // forgotten ids that are dated after the new floor lose their protection once our clock
         // reaches their time.
         let latest_us = cx.now.saturating_add(AHEAD_US_MAX);
-        if self.span.floor_us > latest_us && cx.is_voting() && !planted(Bug::KeepFutureFloor) {
+        if self.span.floor_us > latest_us && cx.is_voting() {
             self.span.lowered_us = self.span.lowered_us.max(self.span.floor_us);
             (self.span.floor_us, self.oldest) = (latest_us, Vec::new());
         }

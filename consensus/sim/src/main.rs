@@ -274,9 +274,8 @@ fn planted(name: &str, arguments: &Arguments) -> ExitCode {
         eprintln!("smt-sim: a release build contains no planted bugs; build it without --release");
         return ExitCode::from(2);
     }
-    let known = [&Bug::ALL[..], &Bug::PROGRESS, &Bug::LIMITS, &Bug::RULES, &Bug::IDS].concat();
-    let Some(&bug) = known.iter().find(|bug| format!("{bug:?}") == name) else {
-        eprintln!("smt-sim: no planted bug {name}; there are {known:?}");
+    let Some(&bug) = Bug::ALL.iter().find(|bug| format!("{bug:?}") == name) else {
+        eprintln!("smt-sim: no planted bug {name}; there are {:?}", Bug::ALL);
         return ExitCode::from(2);
     };
     plant(Some(bug));

@@ -20,7 +20,6 @@
 use crate::shape::shape;
 use smt_consensus::order::failover::next_cut;
 use smt_consensus::order::log::{Log, LogReport, Placement};
-use smt_consensus::planted::{Bug, planted};
 use smt_consensus::table::Table;
 use smt_types::cut::Phase;
 use smt_types::log::{LogCertificate, LogVote};
@@ -411,8 +410,7 @@ impl Net<'_> {
             s.votes.insert((phase, point), bits);
             s.log(i).count(&vote(phase, point, self.place(i)));
             if phase == Phase::Commit {
-                s.proofs[i] =
-                    s.logs[i].fixed().filter(|_| !planted(Bug::ForgetPrepareVotes)).cloned();
+                s.proofs[i] = s.logs[i].fixed().cloned();
                 // Whoever completes the quorum learns at once that the entry is final. That is the
                 // earliest time for an answer.
                 if self.is_quorum(bits) {

@@ -76,8 +76,7 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
     let lane = encode(&operation.lane_id());
     let old = stored(states, &lane);
     let before = old.filter(|row| row.until_us > time_us).unwrap_or_default();
-    let is_out_of_order = || before.next != operation.seq && !planted(Bug::IgnoreOperationSeq);
-    if !operation.is_timely(time_us) || is_out_of_order() {
+    if !operation.is_timely(time_us) || before.next != operation.seq {
         return None;
     }
     let own_us = operation.expires_us.checked_next_multiple_of(EXPIRY_ROUNDING_US)?;

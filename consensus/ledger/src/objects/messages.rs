@@ -21,7 +21,6 @@ use super::queue::Source;
 use super::removal::forward_to_heir;
 use super::tab::{self, Tab};
 use ciborium::Value;
-use smt_consensus::planted::{Bug, planted};
 use smt_types::credit::{Content, Credit};
 use smt_types::gas::{CALL_GAS, REPLY_GAS, Shortage};
 use smt_types::operation::{Cause, DueCall, Failure, Outputs};
@@ -42,9 +41,6 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
     let reply = match &called.outcome {
         Ok(answer) => {
             message.reply(called.refund, Content::Answer(Bounded::truncated(answer.clone())))
-        }
-        Err(_) if planted(Bug::KeepRefusedPayment) => {
-            message.reply(Amount::ZERO, Content::refusal("", ""))
         }
         // Replies become part of the state, on which all replicas must agree. So use a fixed text
         // instead of one that depends on the WebAssembly engine.

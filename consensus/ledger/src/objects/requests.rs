@@ -61,7 +61,7 @@ pub(super) fn record(states: &States, cut_us: u64, used: impl Iterator<Item = Us
     for (id, payer, payment) in used {
         if id.time_us() <= cut_us || planted(Bug::FutureIdRaisesNewest) {
             newest_us = newest_us.max(id.time_us());
-        } else if !planted(Bug::ForgetIdsAhead) {
+        } else {
             changes.insert(ahead_key(&id, &payer), Some(payment.to_bytes().into()));
         }
     }

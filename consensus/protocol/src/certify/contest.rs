@@ -14,7 +14,6 @@
 use super::Certify;
 use crate::context::Cx;
 use crate::effect::Ignored;
-use crate::planted::{Bug, planted};
 use crate::ports::Reader;
 use smt_types::batch::BatchPath;
 use smt_types::evidence::{Acceptance, Evidence};
@@ -48,7 +47,7 @@ fn is_due(cx: &Cx<'_>, slot: &Slot) -> bool {
 
 impl Certify {
     pub(crate) fn is_frozen(&self, slot: &Slot) -> bool {
-        !self.frozen.is_empty() && self.frozen.contains(slot) && !planted(Bug::IgnoreFreeze)
+        !self.frozen.is_empty() && self.frozen.contains(slot)
     }
 
     fn rivals_at(&self, slot: &Slot) -> impl Iterator<Item = &SignedPayment> {

@@ -149,8 +149,7 @@ impl Certify {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
             let digest = Digest(bytes);
             let Some((batch, vote)) = stored::batch(cx.reader, &digest) else { continue };
-            let is_current = batch.header.committee == cx.id.committee.digest();
-            if !is_current && !planted(Bug::CountOldCertificates) {
+            if batch.header.committee != cx.id.committee.digest() {
                 // A batch of an earlier committee does not become live.
                 self.restore_closed(cx, digest, batch, vote.is_some());
             } else if let Ok(Some(taken)) = Canonical::from_bytes(&value, value.len()) {

@@ -422,10 +422,9 @@ impl Certify {
             // could make us remember any number of other slots.
             if let VoteRefusal::Locked(other) = refusal
                 && other.payment.slot() == slot
+                && self.learn_rival(cx, voter, *other)
             {
-                if self.learn_rival(cx, voter, *other) {
-                    self.note_contested(cx, slot);
-                }
+                self.note_contested(cx, slot);
             }
         }
         // Send the certificate before our applied record, because a replica that got the record

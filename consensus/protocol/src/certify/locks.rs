@@ -19,7 +19,6 @@
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::context::{Cx, Timer};
 use crate::fetch::Fetcher;
-use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader};
 use crate::stored;
 use crate::table::Table;
@@ -65,9 +64,7 @@ impl Locks {
     pub(super) fn store(&mut self, cx: &mut Cx<'_>, state: &BatchState) {
         let open = state.locked.without(&state.passed);
         for (payment, _, slot) in open.iter().filter_map(|index| state.item(index)) {
-            if !planted(Bug::DropLocksWithBatches) {
-                cx.write(stored::put(Column::Lock, stored::slot_key(&slot), payment));
-            }
+            cx.write(stored::put(Column::Lock, stored::slot_key(&slot), payment));
             self.stored.insert(slot.payer, ());
             self.wake(cx, slot.payer);
         }

@@ -294,9 +294,7 @@ impl Certify {
         };
         applied.signature = cx.id.signer.sign(&applied.digest());
         cx.write(stored::put(Column::Applied, stored::applied_key(digest, me), &applied));
-        if !planted(Bug::SkipAppliedSync) {
-            cx.sync();
-        }
+        cx.sync();
         applied
     }
 
@@ -440,13 +438,9 @@ impl Certify {
 /// Stops voting for good if the store lacks an applied record of ours that it has not pruned.
 pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     let mine = stored::applied_by(cx.reader, &applied.header, cx.me().replica);
-    let is_deleted = if planted(Bug::RetireForDeletedRecord) {
-        mine.is_none() && applied.open_epoch <= stored::pruned(cx.reader)
-    } else {
-        // Check for pruning even if the store has a record for this batch. We may have pruned the
-        // record that the peer holds, received the batch again, and signed a different record.
-        stored::was_applied_deleted(cx.reader, applied.open_epoch)
-    };
+    // Check for pruning even if the store has a record for this batch. We may have pruned the
+    // record that the peer holds, received the batch again, and signed a different record.
+    let is_deleted = stored::was_applied_deleted(cx.reader, applied.open_epoch);
     if !is_deleted && mine.is_none_or(|mine| !applied.bits.is_subset(&mine.bits)) {
         cx.lost_record("an applied record");
     }
@@ -476,15 +470,8 @@ fn send_applied(cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
 
 fn count_bits(state: &BatchState, quorum: usize) -> Bitmap {
     let count = state.count();
-    let enough = state.votes.voters() >= quorum;
-    if planted(Bug::AndInsteadOfCount) {
-        Bitmap::from_fn(count, |index| {
-            enough && state.votes.votes.iter().all(|part| part.bits.get(index))
-        })
-    } else if planted(Bug::CountVotesPerBatch) {
-        Bitmap::from_fn(count, |index| {
-            enough && state.votes.votes.iter().any(|part| part.bits.get(index))
-        })
+    if planted(Bug::CountVotesPerBatch) && state.votes.voters() >= quorum {
+        Bitmap::from_fn(count, |index| state.votes.votes.iter().any(|part| part.bits.get(index)))
     } else {
         state.votes.certified(count, quorum)
     }

@@ -146,7 +146,6 @@ impl Certify {
         let awaits_our_vote = live.is_some_and(|state| !state.voted);
         let admission = refusal.map_or(BatchOutcome::New, BatchOutcome::Refused);
         match number {
-            _ if planted(Bug::RecomputeVote) => admission,
             NumberUse::Unused => admission,
             NumberUse::ThisBatch if awaits_our_vote => BatchOutcome::New,
             NumberUse::ThisBatch => BatchOutcome::Duplicate,
@@ -228,7 +227,7 @@ impl Certify {
         is_used: bool,
         is_from_gateway: bool,
     ) -> Option<Ignored> {
-        if is_used && !planted(Bug::RecomputeVote) {
+        if is_used {
             Some(Ignored::Known)
         } else if !is_from_gateway
             && batch.payments.iter().all(|signed| cx.is_passed(&signed.payment.slot()))

@@ -168,7 +168,7 @@ impl Inbox {
         let found =
             self.held.binary_search_by_key(&point.count, |parcel| parcel.after().count).ok();
         let last = found.and_then(|index| self.held.get(index));
-        last.is_some_and(|last| last.after().chain == point.chain || planted(Bug::CountCreditsOnly))
+        last.is_some_and(|last| last.after().chain == point.chain)
     }
 
     /// Returns the parcels from the cursor up to `point`, whether held or fetched, or `None` if

@@ -171,7 +171,7 @@ impl Parts {
         let has_all_reports =
             backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
                 >= cx.id.committee.size();
-        let awaits = epoch.awaits_quorum(cx, &backed, order) && !planted(Bug::FirstQuorumDecides);
+        let awaits = epoch.awaits_quorum(cx, &backed, order);
         // Wait for reported credits that this replica lacks. Fetching them takes one round trip,
         // whereas leaving them out would delay them until the next cut.
         let lacks_credits = channels.lacks_reported(cx, &backed);
@@ -206,7 +206,7 @@ impl Parts {
             value.voids = Bounded::default();
             backed.retain(|report| {
                 value.bits = Bounded::truncated(report.bits.to_vec());
-                check(cx, certify, channels, &value).is_err() && !planted(Bug::KeepUnsoundReports)
+                check(cx, certify, channels, &value).is_err()
             });
             if backed.is_empty() {
                 epoch.note_fork(cx, &error);
@@ -342,7 +342,7 @@ impl Parts {
         // Store the quorum of votes that proves the value's log entries to be the only ones at
         // their positions. A replica that holds different entries accepts ours only with that
         // proof.
-        if value.log.end != order.log.cut().end && !planted(Bug::PrepareWithoutProof) {
+        if value.log.end != order.log.cut().end {
             order.store_proof(cx);
         }
         Some(value.digest())

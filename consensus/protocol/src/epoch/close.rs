@@ -41,7 +41,7 @@ impl EpochState {
     /// Returns whether `approval` can be announced now: no other reconfiguration is in progress,
     /// and `approval` has not taken effect already.
     fn applies(&self, cx: &Cx<'_>, approval: &Reconfiguration) -> bool {
-        if self.announced.is_some() && !planted(Bug::AnnounceTwice) {
+        if self.announced.is_some() {
             return false;
         }
         match approval {

@@ -13,7 +13,6 @@ use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::UnindexedCut;
 use crate::parts::Parts;
-use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Column, Joined, JoinedPayment, Known};
 use crate::table::PREFETCH_MAX;
 use crate::{invariant, stored};
@@ -47,8 +46,7 @@ impl<'a> Named<'a> {
             positions: Vec::with_capacity(count),
             batches: Vec::new(),
         };
-        let by_counts = planted(Bug::UnionByCounts).then(|| certify.bits_up_to_counts(&value.bits));
-        for (entry, batch) in by_counts.as_deref().unwrap_or(&value.bits).iter().zip(0u16..) {
+        for (entry, batch) in value.bits.iter().zip(0u16..) {
             named.batches.push(entry.header);
             for (index, payment) in certify.payments_of(entry) {
                 named.payments.push(payment);
@@ -179,9 +177,6 @@ impl Parts {
         for vote in decision.commits.votes().filter(|vote| vote.replica != me) {
             cx.write(stored::put(Column::Seen, vec![vote.replica.0], &vote));
         }
-        if planted(Bug::CloseAtOnce) {
-            epoch.announced.clone_from(&value.announced);
-        }
         let next = epoch.next_signer(cx.id, value.epoch);
         // A header normally lists only the channels that its cut has changed. A closing header
         // lists them all, because once a committee has closed, other shards accept only its last
@@ -303,9 +298,6 @@ impl Certify {
     fn close_batches(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for payer in std::mem::take(&mut self.unfunded) {
             self.queue_for_apply(payer);
-        }
-        if planted(Bug::ForgetLateBits) {
-            self.listed.extend(value.bits.iter().map(|entry| entry.header));
         }
         for entry in value.bits.iter() {
             if let Some(state) = self.batches.get_mut(&entry.header) {

@@ -39,7 +39,7 @@ impl EpochState {
         if is_allowed {
             self.early_cuts_drained_at = drained_at;
         }
-        is_allowed || planted(Bug::StormOfCuts)
+        is_allowed
     }
 }
 

@@ -32,8 +32,8 @@ const VOID_BYTES_MAX: usize = 512 << 10;
 /// Returns the slots that a cut of `reports` voids, in ascending order. `taken` has the slots of
 /// the cut's payments.
 pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, PaymentId>) -> Vec<Slot> {
-    let quorum = if planted(Bug::VoidUnlisted) { 1 } else { cx.id.committee.quorum() };
-    let quorum = if planted(Bug::VoidOnlyIfAllList) { reports.len() } else { quorum };
+    let quorum =
+        if planted(Bug::VoidOnlyIfAllList) { reports.len() } else { cx.id.committee.quorum() };
     let is_void = |slot: &Slot| {
         let follows = |seq| taken.contains_key(&Slot { seq: Seq(seq), ..*slot });
         reports.iter().filter(|report| report.lists(slot)).count() >= quorum
@@ -52,16 +52,7 @@ pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, Paymen
         let run = reports.iter().map(|report| report.run_behind(&slot)).max().unwrap_or(0);
         [slot].into_iter().chain(slot.following().take(run.into())).take(room)
     };
-    let mut voids: Vec<Slot> = firsts.into_iter().flat_map(with_run).collect();
-    if planted(Bug::VoidBehindKeptSlot) {
-        let kept = reports.iter().flat_map(|report| report.contested.iter());
-        let behind = kept.filter(|slot| taken.contains_key(slot));
-        voids.extend(
-            behind.filter_map(|slot| slot.following().find(|next| !taken.contains_key(next))),
-        );
-        voids = BTreeSet::from_iter(voids).into_iter().collect();
-    }
-    voids
+    firsts.into_iter().flat_map(with_run).collect()
 }
 
 impl Certify {

@@ -177,7 +177,7 @@ impl Order {
         let (me, complaints) = (cx.me().replica, &mut self.term.complaints);
         complaints.retain(|_, at| cx.now < at.saturating_add(LAPSE_US));
         let peers = complaints.keys().filter(|member| **member != me).count();
-        let echoes = peers > cx.id.committee.liars() && !planted(Bug::NeverEcho);
+        let echoes = peers > cx.id.committee.liars();
         let is_due = complaints.get(&me).is_none_or(|at| cx.now >= at.saturating_add(REPEAT_US));
         if (has_cause || echoes) && is_due && cx.is_working() {
             complaints.insert(me, cx.now);

@@ -318,8 +318,7 @@ impl Log {
     pub fn count(&mut self, vote: &LogVote) -> Counted {
         let LogVote { committee, term, phase, point, replica, signature } = *vote;
         let is_member = usize::from(replica.0) < self.size;
-        let is_current = term == self.cut.term || planted(Bug::CountLogVotesAcrossTerms);
-        if !is_current || !is_member || !self.accepts_position(point.position, replica) {
+        if term != self.cut.term || !is_member || !self.accepts_position(point.position, replica) {
             return Counted::Open;
         }
         if replica == self.me && phase == Phase::Commit && point.position > self.committed.position
@@ -337,9 +336,7 @@ impl Log {
         let keys = (point.position, phase, ReplicaIndex(0))
             ..=(point.position, phase, ReplicaIndex(u8::MAX));
         let votes = self.votes.range(keys);
-        let votes = votes.filter(|(_, (entry, _))| {
-            *entry == point.entry || planted(Bug::CountLogVotesAcrossTerms)
-        });
+        let votes = votes.filter(|(_, (entry, _))| *entry == point.entry);
         let votes: BTreeMap<_, _> =
             votes.map(|((_, _, voter), (_, signature))| (*voter, *signature)).collect();
         if votes.len() < self.quorum {
@@ -435,7 +432,7 @@ impl Log {
             self.walk_back(proof.point, placement.point.position) == placement.point
         };
         let is_fixed = || self.is_triad() || self.fixed.as_ref().is_some_and(covers_entry);
-        (is_next || planted(Bug::VoteWithoutTheEntryBefore)) && is_fixed()
+        is_next && is_fixed()
     }
 
     /// Returns whether this replica may sign a prepare vote for an entry (the rule "prepare" in
@@ -451,8 +448,7 @@ impl Log {
         let LogPoint { position, entry } = placement.previous();
         let extends_our_chain =
             prepared(position) == Some(entry) || self.fixed_at(position) == Some(entry);
-        let is_next = (extends_our_chain && self.missing(placement.point).is_none())
-            || planted(Bug::VoteWithoutTheEntryBefore);
+        let is_next = extends_our_chain && self.missing(placement.point).is_none();
         let has_prepared = || prepared(placement.point.position).is_some();
         !self.is_triad() && !has_prepared() && is_next
     }
@@ -461,7 +457,7 @@ impl Log {
     /// signs nothing for the log until it has executed that cut, and all its later reports for that
     /// cut suspect the sequencer too.
     pub fn report(&mut self, suspects: bool) -> LogReport {
-        self.suspects = suspects || (self.suspects && !planted(Bug::ForgetDoubtInNextView));
+        self.suspects |= suspects;
         let held = self.entries.values().next_back().map(|placement| placement.point);
         let log = match held {
             _ if planted(Bug::ReportOnlyFinal) => self.last,
@@ -474,7 +470,7 @@ impl Log {
     /// Restores a suspicion after a restart. `report` is one that this replica has signed for the
     /// next cut.
     pub fn resume(&mut self, report: &LogReport) {
-        self.suspects |= report.doubt && !planted(Bug::ForgetDoubtAtRestart);
+        self.suspects |= report.doubt;
     }
 
     /// Marks the log up to `end` as final, because a decided cut includes it.

@@ -19,7 +19,6 @@ use crate::effect::{Done, Ignored, Unordered};
 use crate::epoch::Wanted;
 use crate::executor::Results;
 use crate::pacing;
-use crate::planted::{Bug, planted};
 use crate::ports::{Column, Executed, Ran};
 use crate::stored;
 use crate::timeouts::Wait;
@@ -242,12 +241,10 @@ impl Order {
             stored::log_vote_key(point.position, term, phase),
             &vote,
         ));
-        if phase == Phase::Commit && !planted(Bug::ForgetPrepareVotes) {
+        if phase == Phase::Commit {
             self.store_proof(cx);
         }
-        if !planted(Bug::SkipLogSync) {
-            cx.sync();
-        }
+        cx.sync();
         self.count(cx, vote);
         Some(vote)
     }

@@ -55,7 +55,6 @@ pub(crate) use portion::{Booking, Owner};
 use crate::budget::Share;
 use crate::context::Cx;
 use crate::effect::{Done, Effect, Token, Unordered};
-use crate::planted::{Bug, planted};
 use crate::ports::LaneState;
 use crate::timeouts::{RoundTrip, Wait};
 use portion::Portion;
@@ -691,11 +690,9 @@ impl Mempool {
     /// Marks the lane's operations from `seq` on as early. They cannot run now, so the sequencer is
     /// not to blame for their wait.
     fn stall(&mut self, key: &LaneId, seq: Seq) {
-        let lane = self
-            .lanes
-            .get_mut(key)
-            .filter(|lane| lane.state.is_some() && !planted(Bug::StormOfCuts));
-        let Some(lane) = lane else { return };
+        let Some(lane) = self.lanes.get_mut(key).filter(|lane| lane.state.is_some()) else {
+            return;
+        };
         lane.resume = None;
         for (_, waiting) in
             lane.operations.range_mut(seq..).take_while(|(_, waiting)| waiting.is_in_turn)

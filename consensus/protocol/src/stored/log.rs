@@ -1,7 +1,6 @@
 //! The stored records of the log: its entries, their votes, and the outcomes of their items.
 
 use super::{decision, delete, get, log_key, number_of, object_log_key, put, rows, scan};
-use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader, Write};
 use smt_types::log::{Entry, Item, LogCertificate, LogVote};
 use smt_types::message::MAX_MESSAGE_BYTES;
@@ -33,12 +32,6 @@ const ANSWER_ENTRIES: usize = 512;
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
     let (mut found, mut length) = (Vec::new(), 0usize);
     for position in (position..=u64::MAX).take(ANSWER_ENTRIES) {
-        if planted(Bug::CountDroppedEntries) {
-            let prefix = position.to_be_bytes();
-            let dropped = rows(reader, Column::Entry, &prefix, &[])
-                .filter(|(key, _)| number_of(key) < Some(term.0));
-            length = dropped.fold(length, |length, (_, value)| length.saturating_add(value.len()));
-        }
         let Some(value) =
             (length < bytes).then(|| reader.get(Column::Entry, &log_key(position, term))).flatten()
         else {

@@ -1,4 +1,4 @@
-//! Crafted schedules around a closing cut. Each passes as it is (`seats.rs`), and fails with a
+//! Crafted schedules around a closing cut. Each passes as it is (`seats.rs`), and some fail with a
 //! planted bug (`planted.rs`).
 //!
 //! In shards of three, seat 2 is replaced. Cut 1 announces that and replica 1 proposes it; cut 2

@@ -4,8 +4,8 @@
 mod liars;
 mod load;
 
-use smt_ledger::objects::{gas_memo, registry_of};
-use smt_sim::callers::sign;
+use smt_ledger::objects::{built_in, gas_memo, registry_of};
+use smt_sim::callers::{COUNT, add, sign};
 use smt_sim::clients::purchase;
 use smt_sim::lab::{Lab, Mail};
 use smt_sim::shape::{PRICED, shape_with};
@@ -236,4 +236,22 @@ fn a_new_seat_complains_and_takes_its_turn() {
         net.lab.start(sequencer);
     }
     assert_eq!(net.lab.replica(0).log_head().sequencer.0, 3);
+}
+
+/// The first sequencer is dead. One of the others knows it, and the third has to believe it soon,
+/// or the next cut keeps the dead one.
+#[test]
+fn a_dead_sequencer_is_replaced_by_the_next_cut() {
+    let mut lab = Lab::new(0);
+    let call = |seq| add(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, COUNT, 1);
+    lab.live(100_000, |_| true);
+    lab.operate(1, 1, &call(0));
+    lab.live(150_000, |mail| mail.to != 2);
+    lab.stop(0);
+    // Replica 2 hears of the first operation now, and never of the second.
+    let is_heard = |mail: &Mail| mail.to != 2 || !matches!(mail.message, Message::Operations(_));
+    lab.operate(1, 2, &call(1));
+    lab.live(100_000, |mail| mail.to != 2);
+    lab.live(230_000, is_heard);
+    assert_ne!(lab.replica(1).log_head().term, Epoch(0));
 }

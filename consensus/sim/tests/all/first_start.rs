@@ -1,7 +1,6 @@
 //! Absent state is not a first start: a store signs for a key only if it ran with that key before
 //! the key got its seat.
 
-use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_consensus::replica::Voting;
 use smt_consensus::{Stage, stored};
 use smt_sim::keys;
@@ -19,9 +18,10 @@ fn start_empty(lab: &mut Lab, node: usize) {
     lab.start(node);
 }
 
-/// After a payment, all replicas stop and two return without their stores. Returns whether a rival
-/// of that payment becomes final too.
-fn is_spent_twice() -> bool {
+/// After a payment, all replicas stop and two return without their stores. A rival of that payment
+/// must not become final too.
+#[test]
+fn two_empty_stores_spend_no_money_twice() {
     let (mut lab, payer, payee) = Lab::triad();
     let [first, rival] = [300, 301].map(|amount| pay(&payer, 0, payee.address, amount));
     lab.submit(0, &first);
@@ -34,18 +34,7 @@ fn is_spent_twice() -> bool {
     lab.live(1_000_000, |_| true);
     lab.submit(0, &rival);
     lab.live(1_000_000, |_| true);
-    lab.stages(0, Stage::Final).contains(&rival.payment.id())
-}
-
-#[test]
-fn two_empty_stores_spend_money_twice_only_with_the_planted_bug() {
-    assert!(!is_spent_twice());
-    if ARE_BUILT_IN {
-        plant(Some(Bug::VoteFromAbsentState));
-        let is_caught = is_spent_twice();
-        plant(None);
-        assert!(is_caught);
-    }
+    assert!(!lab.stages(0, Stage::Final).contains(&rival.payment.id()));
 }
 
 #[test]

@@ -1,147 +1,22 @@
-//! Every planted bug is caught: by some seed, or, where few seeds come near it, by some short
-//! schedule around a contested slot.
+//! Every planted bug is caught by the oracle that it tests.
 
 use crate::closings;
-use crate::progress::liars::is_answered_despite_quick_liars;
-use crate::progress::recovery::is_calm_behind_an_expired_operation;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
-use smt_ledger::objects::built_in;
-use smt_sim::callers::{COUNT, add};
-use smt_sim::faults::{Faults, Outage};
 use smt_sim::hierarchy::{self, print::troubles};
-use smt_sim::lab::{Lab, Mail};
 use smt_sim::order::{Bounds, search};
-use smt_sim::watch::gas::{PAYER, RATES};
-use smt_sim::world::World;
-use smt_sim::{Options, Verdict, keys, simulate, slots, survivors};
-use smt_types::message::Message;
-use smt_types::{Epoch, ShardAddress};
+use smt_sim::watch::Check;
+use smt_sim::{Options, Verdict, simulate, survivors};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Seeds each bug may take.
-const SEEDS: u64 = 200;
-
-/// Schedules around a contested slot that each bug of the unlock rules may take before that.
-const SCHEDULES: u64 = 2_000;
-
-/// Seeds in which some replicas never come back that a bug of progress may take.
-const SURVIVORS: u64 = 2_000;
-
-/// Whether this build lacks the bugs, in which case the test is reported as skipped.
-fn are_left_out() -> bool {
-    if !ARE_BUILT_IN {
-        println!("SKIPPED: a release build contains no planted bugs");
-    }
-    !ARE_BUILT_IN
-}
-
-/// The first sequencer is dead. One of the others knows it, and the third has to believe it soon,
-/// or the next cut keeps the dead one.
-fn late_hand_over() -> Option<String> {
-    let mut lab = Lab::new(0);
-    let call = |seq| add(keys::public_key(4, 0), built_in(ShardAddress::ROOT), seq, COUNT, 1);
-    lab.live(100_000, |_| true);
-    lab.operate(1, 1, &call(0));
-    lab.live(150_000, |mail| mail.to != 2);
-    lab.stop(0);
-    // Replica 2 hears of the first operation now, and never of the second.
-    let is_heard = |mail: &Mail| mail.to != 2 || !matches!(mail.message, Message::Operations(_));
-    lab.operate(1, 2, &call(1));
-    lab.live(100_000, |mail| mail.to != 2);
-    lab.live(230_000, is_heard);
-    let term = lab.replica(1).log_head().term;
-    (term == Epoch(0))
-        .then(|| format!("no other sequencer {} µs after the last operation", 330_000))
-}
-
-#[test]
-fn a_dead_sequencer_is_replaced_by_the_next_cut() {
-    assert_eq!(late_hand_over(), None);
-}
-
-/// The seeds below `end`, beginning with the one that is known to catch this bug. If a change of
-/// the simulator makes that seed miss it, the search goes on and only takes longer;
-/// `scripts/sim --planted` then prints the new seed.
-fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
-    let known = match bug {
-        Bug::IgnoreOperationSeq | Bug::IgnorePrepared | Bug::ChargeObjectForCaller => 1,
-        Bug::SignWithWrongClock | Bug::CheckPreparedAgain => 2,
-        Bug::AndInsteadOfCount | Bug::ForgetIdsAhead => 2,
-        Bug::IgnoreLock | Bug::IgnoreRates | Bug::ForgetLateBits | Bug::FutureIdRaisesNewest => 5,
-        Bug::NegativeIntermediates | Bug::VoidOnlyIfAllList => 7,
-        Bug::KeepFutureFloor => 11,
-        Bug::JoinUncheckedStamp => 12,
-        Bug::KeepLockedBatches => 20,
-        Bug::ConsumeBeyondSupply => 21,
-        Bug::NoTenure => 22,
-        Bug::PrepareWithoutProof => 39,
-        Bug::FundEveryRun => 40,
-        Bug::CountDroppedEntries => 55,
-        Bug::AskOneOnly => 63,
-        Bug::RingOfSequencers => 117,
-        Bug::KeepJunk => 123,
-        Bug::ShelveOnlyTheWindow => 134,
-        Bug::ExcuseEveryWait => 151,
-        Bug::LongBackOff => 179,
-        Bug::ForgetOldest => 207,
-        Bug::DropLocksWithBatches => 217,
-        Bug::MovingClockLimit => 435,
-        Bug::OverfillWindow => 493,
-        Bug::AttestByFew => 4_425,
-        Bug::KeepUnsoundReports => 11_561,
-        _ => 0,
-    };
-    let search = std::iter::once_with(move || {
-        println!("{bug:?}: the recorded seed {known} is stale, so others are tried");
-        (0..end).filter(move |seed| *seed != known)
-    });
-    std::iter::once(known).chain(search.flatten())
-}
-
-fn caught(bug: Bug) -> Option<String> {
-    if bug == Bug::NeverEcho {
-        return late_hand_over();
-    }
-    if bug == Bug::BelieveOneReplica {
-        let (name, options) =
-            troubles(2).into_iter().find(|(_, options)| !options.liars.is_empty())?;
-        let (round, _) =
-            hierarchy::run(options, 1).into_iter().find(|(_, found)| found.is_deceived)?;
-        return Some(format!("hierarchy, {name}, round {round}: a false root"));
-    }
-    if bug == Bug::AskOneOnly {
-        return seeds(bug, SURVIVORS)
-            .find_map(|seed| Some(format!("survivors {seed}: {}", survivors::run(seed).err()?)));
-    }
-    if let Bug::IgnoreRates | Bug::ChargeObjectForCaller = bug {
-        let invariant = if bug == Bug::IgnoreRates { RATES } else { PAYER };
-        let mut priced = seeds(bug, SEEDS).filter(|seed| seed % 4 == 1);
-        return priced.find_map(|seed| match simulate(seed, Options::default()).verdict {
-            Verdict::Failed(name, what) if name == invariant => {
-                Some(format!("seed {seed}: {name}: {what}"))
-            }
-            _ => None,
-        });
-    }
-    let is_unlock = matches!(bug, Bug::VoidUnlisted | Bug::IgnoreFreeze);
-    let schedules = if is_unlock { SCHEDULES } else { 0 };
-    let schedule = (0..schedules).find_map(|seed| {
-        let (schedule, (name, what)) = slots::some(3, 1, seed).failed.pop()?;
-        Some(format!("schedule {schedule:?}: {name}: {what}"))
-    });
-    schedule.or_else(|| {
-        seeds(bug, SEEDS).find_map(|seed| match simulate(seed, Options::default()).verdict {
-            Verdict::Failed(name, what) => Some(format!("seed {seed}: {name}: {what}")),
-            _ => None,
-        })
-    })
-}
+/// The seeds that are tried if the recorded one no longer catches its bug.
+const SEEDS: u64 = 2_000;
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
-fn every_planted_bug_is_caught() {
-    if are_left_out() {
+fn every_planted_bug_is_caught_by_its_oracle() {
+    if !ARE_BUILT_IN {
+        println!("SKIPPED: a release build contains no planted bugs");
         return;
     }
     let next = AtomicUsize::new(0);
@@ -150,13 +25,11 @@ fn every_planted_bug_is_caught() {
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
-                while let Some(bug) = Bug::ALL.get(next.fetch_add(1, Ordering::SeqCst)) {
-                    plant(Some(*bug));
-                    let caught = caught(*bug);
-                    plant(None);
-                    match caught {
+                while let Some(&bug) = Bug::ALL.get(next.fetch_add(1, Ordering::SeqCst)) {
+                    plant(Some(bug));
+                    match caught(bug) {
                         Some(how) => println!("{bug:?}: {how}"),
-                        None => missed.lock().unwrap().push(*bug),
+                        None => missed.lock().unwrap().push(bug),
                     }
                 }
             });
@@ -166,183 +39,103 @@ fn every_planted_bug_is_caught() {
     assert!(missed.is_empty(), "not caught: {missed:?}");
 }
 
-/// Checks that one of `seeds` fails with `bug`, by an invariant whose name begins with `invariant`,
-/// and that the same seed passes without the bug.
-fn assert_caught(
-    bug: Bug,
-    options: Options,
-    invariant: &str,
-    mut seeds: impl Iterator<Item = u64>,
-) {
-    plant(Some(bug));
-    let caught = seeds.find_map(|seed| match simulate(seed, options).verdict {
-        Verdict::Failed(name, what) if name.starts_with(invariant) => Some((seed, name, what)),
-        _ => None,
+/// Returns how its oracle catches `bug`, which must be planted. An oracle is given by the beginning
+/// of its name.
+fn caught(bug: Bug) -> Option<String> {
+    let (plain, siege) = (Options::default(), Options::siege());
+    let small = Options { small: true, ..plain };
+    let ids = Options { ids: true, fetch: true, ..small };
+    let by_seed = |oracle, options, known| by_seed(bug, oracle, options, known);
+    match bug {
+        Bug::IgnoreLock => by_seed("1 ", plain, 5),
+        Bug::LiveObjectState => by_seed("2 ", plain, 0),
+        Bug::CreditTwice => by_seed("3 ", plain, 0),
+        Bug::AttestByFew => by_seed("4 ", siege, 28),
+        Bug::SkipVoteSync => by_seed("5 durable", plain, 0),
+        Bug::RenewList => by_seed("5 same slot", siege, 0),
+        Bug::ForgetSourceClocks => by_seed("12 ", plain, 0),
+        Bug::KeepEpochOpen => by_seed("13 ", plain, 0),
+        Bug::PayDespiteFailure => by_seed("18 ", plain, 0),
+        Bug::JoinForgetfulReport => by_schedule("19 ", closings::forgetful_report()),
+        Bug::ApplyAfterClosing => {
+            by_schedule("20 ", closings::certificate_after_the_closing_reports())
+        }
+        Bug::SkipClosingHeader => by_schedule("21 ", closings::early_cut_after_the_closing_one()),
+        Bug::JoinUncheckedStamp => by_seed("22 ", siege, 12),
+        Bug::LongBackOff => by_seed("24 ", plain, 179),
+        Bug::ForgetLaneEarly => by_seed("25 ", plain, 0),
+        // Wallets leave many more locks behind that can never get a certificate.
+        Bug::KeepLockedBatches => by_seed("28 ", Options { ids: true, ..small }, 20),
+        Bug::ConsumeBeyondSupply => by_seed("30 ", small, 21),
+        Bug::ChargeObjectForCaller => by_seed("33 ", plain, 1),
+        Bug::IgnoreRates => by_seed("34 ", plain, 5),
+        Bug::ShelveOnlyTheWindow => by_seed("37 cuts", siege, 134),
+        Bug::ExcuseEveryWait => by_seed("37 calls", siege, 151),
+        Bug::OverfillWindow => by_seed("38 memory", siege, 493),
+        Bug::FundEveryRun => by_seed("38 queues", siege, 40),
+        Bug::KeepJunk => by_seed("39 ", siege, 123),
+        // On a timely network, a replica hardly ever lacks the data of a prepared value.
+        Bug::CheckPreparedAgain => by_seed("40 a prepared value", small, 2),
+        Bug::NoTenure => by_seed("40 a sequencer gets", siege, 22),
+        Bug::RingOfSequencers => by_seed("40 sequencers take turns", siege, 117),
+        Bug::ForgetOldest => by_seed("40 a term begins", siege, 207),
+        Bug::IgnoreIdsInBatch => by_seed("42 ", ids, 0),
+        Bug::PruneWithoutFloor => by_seed("43 ", ids, 0),
+        Bug::FutureIdRaisesNewest => by_seed("44 ", ids, 5),
+        Bug::IgnorePrepared => by_seed("agreement", plain, 1),
+        Bug::CountVotesPerBatch => by_seed("certificate on quorum", plain, 0),
+        Bug::NegativeIntermediates => by_seed("no evidence", plain, 7),
+        Bug::VoidOnlyIfAllList => by_seed("unlock", siege, 7),
+        Bug::DeliverBeforeCut => by_seed("no panic", Options { seconds: 5, ..plain }, 0),
+        Bug::AskOneOnly => seeds(bug, 63)
+            .find_map(|seed| Some(format!("survivors {seed}: {}", survivors::run(seed).err()?))),
+        Bug::LeaveOutOfNine => by_schedule("progress", closings::calm("nine-rotated")),
+        Bug::BelieveOneReplica => by_false_root(),
+        Bug::VoteWhileDoubting => by_log("a vote between a suspecting report", None),
+        Bug::HandOverIfOneDoubts => by_log("another sequencer without a quorum", None),
+        Bug::ReportOnlyFinal => by_log("what was final before all reports", None),
+        Bug::ReportAllHeld => by_log("a quorum cannot go on alone", None),
+        Bug::AnswerAtFixed => by_log("a final entry is lost", Some(0)),
+    }
+}
+
+/// The seeds to try, beginning with the one that is known to catch this bug. If a change of the
+/// simulator makes that seed miss it, the search goes on and only takes longer;
+/// `scripts/sim --planted` then prints the new seed.
+fn seeds(bug: Bug, known: u64) -> impl Iterator<Item = u64> {
+    let search = std::iter::once_with(move || {
+        println!("{bug:?}: the recorded seed {known} is stale, so others are tried");
+        (0..SEEDS).filter(move |seed| *seed != known)
     });
+    std::iter::once(known).chain(search.flatten())
+}
+
+/// Finds a seed that `oracle` fails, and checks that the same seed passes without the bug.
+fn by_seed(bug: Bug, oracle: &str, options: Options, known: u64) -> Option<String> {
+    let (seed, name, what) =
+        seeds(bug, known).find_map(|seed| match simulate(seed, options).verdict {
+            Verdict::Failed(name, what) if name.starts_with(oracle) => Some((seed, name, what)),
+            _ => None,
+        })?;
     plant(None);
-    let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught {invariant}") };
-    println!("{bug:?}: {}: {name}: {what}", options.command(seed));
     let control = simulate(seed, options).verdict;
     assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+    Some(format!("{}: {name}: {what}", options.command(seed)))
 }
 
-/// Whether a run has the faults that a bug of progress needs. Trying these seeds alone saves
-/// minutes; `smt-sim --planted` tries all.
-fn is_promising(bug: Bug, faults: &Faults) -> bool {
-    match bug {
-        _ if faults.is_siege => faults.liars > 0,
-        Bug::SignWithWrongClock => faults.wrong_clock > 0,
-        Bug::CountDroppedEntries => {
-            faults.answer_bytes == 1 && faults.call_every > 0 && faults.crash > 0
-        }
-        _ => matches!(faults.outage, Some((Outage::Kinds(_), _))) && faults.deaths,
-    }
+fn by_schedule(oracle: &str, ended: Check) -> Option<String> {
+    let (name, what) = ended.err()?;
+    name.starts_with(oracle).then(|| format!("{name}: {what}"))
 }
 
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn seeds_catch_every_planted_bug_of_progress() {
-    if are_left_out() {
-        return;
-    }
-    for bug in Bug::PROGRESS {
-        let schedule: Option<fn() -> bool> = match bug {
-            // The liars have to outrun an honest report in every cut, which no known seed does.
-            Bug::FirstQuorumDecides => Some(is_answered_despite_quick_liars),
-            // The tenure keeps false suspicions too far apart for a seed to see a storm.
-            Bug::StormOfCuts => Some(is_calm_behind_an_expired_operation),
-            _ => None,
-        };
-        if let Some(holds) = schedule {
-            plant(Some(bug));
-            assert!(!holds(), "{bug:?} is not caught");
-            continue;
-        }
-        let needs_liars =
-            [Bug::JoinUncheckedStamp, Bug::MovingClockLimit, Bug::PrepareWithoutProof];
-        let options =
-            if needs_liars.contains(&bug) { Options::siege() } else { Options::default() };
-        let promising =
-            seeds(bug, 2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
-        assert_caught(bug, options, "", promising);
-    }
+fn by_false_root() -> Option<String> {
+    let (name, options) = troubles(2).into_iter().find(|(_, options)| !options.liars.is_empty())?;
+    let (round, _) = hierarchy::run(options, 1).into_iter().find(|(_, found)| found.is_deceived)?;
+    Some(format!("hierarchy, {name}, round {round}: a false root"))
 }
 
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
-    if are_left_out() {
-        return;
-    }
-    for bug in Bug::LIMITS {
-        let (options, end) = match bug {
-            Bug::OverfillWindow => (Options::siege(), 2_000),
-            // Wallets leave many more locks behind that can never get a certificate.
-            Bug::KeepLockedBatches => {
-                (Options { small: true, ids: true, ..Options::default() }, 400)
-            }
-            _ => (Options { small: true, ..Options::default() }, 400),
-        };
-        let invariant = match bug {
-            Bug::KeepLockedBatches => "28 ",
-            Bug::DropLocksWithBatches => "1 ",
-            Bug::OverfillWindow => "38 memory",
-            Bug::ConsumeBeyondSupply => "30 ",
-            _ => "2 ",
-        };
-        assert_caught(bug, options, invariant, seeds(bug, end));
-    }
-}
-
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn wallets_catch_every_planted_bug_of_ids() {
-    if are_left_out() {
-        return;
-    }
-    let options = Options { ids: true, small: true, fetch: true, ..Options::default() };
-    for bug in Bug::IDS {
-        let invariant = match bug {
-            Bug::IgnoreIdsInBatch => "42 ",
-            Bug::FutureIdRaisesNewest | Bug::KeepFutureFloor => "44 ",
-            Bug::VoidBehindKeptSlot => "unlock",
-            _ => "43 ",
-        };
-        assert_caught(bug, options, invariant, seeds(bug, SEEDS));
-    }
-}
-
-/// Whether a siege can need the rule that `bug` removes. This saves time for the rules that only
-/// one siege in a thousand needs.
-fn may_need_rule(bug: Bug, seed: u64) -> bool {
-    let world = World::new(seed, Options { trace: true, ..Options::siege() });
-    let (faults, habits) = (world.faults(), world.log());
-    let has = |words: &[&str]| habits.iter().any(|it| words.iter().all(|word| it.contains(word)));
-    match bug {
-        Bug::AttestByFew => faults.level > 0 && faults.liars > 1 && faults.deludes,
-        Bug::RingOfSequencers => faults.hiccups,
-        Bug::KeepUnsoundReports => has(&["Invent(\"Report\")", "Some(\"ViewChange\")"]),
-        _ => true,
-    }
-}
-
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn the_adversary_notices_the_removal_of_every_rule() {
-    if are_left_out() {
-        return;
-    }
-    for bug in Bug::RULES {
-        // On a timely network, a replica hardly ever lacks the data of a prepared value.
-        let options = match bug {
-            Bug::CheckPreparedAgain => Options { small: true, ..Options::default() },
-            _ => Options::siege(),
-        };
-        let promising = seeds(bug, 200_000).filter(|seed| may_need_rule(bug, *seed));
-        assert_caught(bug, options, "", promising);
-    }
-}
-
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn every_planted_bug_of_the_log_is_caught() {
-    if are_left_out() {
-        return;
-    }
-    for bug in Bug::LOG {
-        plant(Some(bug));
-        let liar = matches!(bug, Bug::AnswerAtFixed | Bug::ForgetPrepareVotes).then_some(0);
-        let found =
-            search(Bounds { every: 10, room: 100_000, ..Bounds::new(liar, 2, 2, 2) }, |_| {});
-        plant(None);
-        let Some((broken, schedule)) = found.failed else { panic!("{bug:?} is not caught") };
-        println!("{bug:?}: {} states, {broken}: {schedule:#?}", found.states);
-    }
-}
-
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn every_planted_bug_of_a_closing_cut_is_caught() {
-    if are_left_out() {
-        return;
-    }
-    let mut missed = Vec::new();
-    for bug in Bug::SEATS {
-        plant(Some(bug));
-        let (ended, invariant) = match bug {
-            Bug::CloseAtOnce => (closings::payment_after_the_reports(), "19"),
-            Bug::ApplyAfterClosing => (closings::certificate_after_the_closing_reports(), "20"),
-            Bug::JoinForgetfulReport => (closings::forgetful_report(), "19"),
-            Bug::CountOldCertificates => (closings::certificate_after_the_closing_reports(), "1 "),
-            Bug::AnnounceTwice => (closings::calm("wiped"), "20"),
-            Bug::LeaveOutOfNine => (closings::calm("nine-rotated"), "progress"),
-            _ => (closings::early_cut_after_the_closing_one(), "21"),
-        };
-        plant(None);
-        println!("{bug:?}: {ended:?}");
-        if !ended.is_err_and(|(name, _)| name.starts_with(invariant)) {
-            missed.push((bug, invariant));
-        }
-    }
-    assert!(missed.is_empty(), "not caught by these invariants: {missed:?}");
+fn by_log(oracle: &str, liar: Option<u8>) -> Option<String> {
+    let found = search(Bounds { every: 10, room: 100_000, ..Bounds::new(liar, 2, 2, 2) }, |_| {});
+    let (broken, schedule) = found.failed?;
+    broken.starts_with(oracle).then(|| format!("{} states, {broken}: {schedule:#?}", found.states))
 }

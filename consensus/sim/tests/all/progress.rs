@@ -1,12 +1,11 @@
 //! Schedules that once stopped a shard for good, one test each; and the search for more of them.
-//! What is shorter as a planted bug is in `planted.rs`.
 
 mod clocks;
 mod cuts;
 mod distance;
-pub(crate) mod liars;
+mod liars;
 mod locks;
-pub(crate) mod recovery;
+mod recovery;
 mod room;
 mod sources;
 

@@ -1,6 +1,5 @@
 //! Old epochs are deleted: all of them, at any moment, and without harm to who goes on.
 
-use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
@@ -259,12 +258,6 @@ fn retires_for_a_missing_record(after: u64) -> bool {
 fn a_replayed_record_retires_a_replica_only_if_it_cannot_have_been_deleted() {
     assert!(!retires_for_a_missing_record(1));
     assert!(retires_for_a_missing_record(2));
-    if ARE_BUILT_IN {
-        plant(Some(Bug::RetireForDeletedRecord));
-        let is_caught = retires_for_a_missing_record(1);
-        plant(None);
-        assert!(is_caught, "the planted bug changes nothing");
-    }
 }
 
 #[test]

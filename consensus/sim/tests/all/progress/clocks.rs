@@ -2,7 +2,6 @@
 
 use super::*;
 use smt_consensus::Unordered;
-use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_sim::lab::Mail;
 use smt_sim::shape::shape_with;
 use smt_types::{Lamport, Limits};
@@ -149,13 +148,6 @@ fn neither_calls_nor_money_wait_for_a_time_that_was_wrong() {
         calls == 100 && arrived_s.is_some_and(|seconds| seconds <= 3),
         "{calls} calls, {arrived_s:?}"
     );
-    if ARE_BUILT_IN {
-        plant(Some(Bug::TimeStandsStill));
-        assert!(after_an_hour_ahead().0 < 100);
-        plant(Some(Bug::WaitForSourceClock));
-        assert_eq!(after_an_hour_ahead().1, None);
-        plant(None);
-    }
 }
 
 /// The liar reports for the next cut as soon as it sees a proposal, so the others keep that report

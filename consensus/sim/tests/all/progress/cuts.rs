@@ -66,17 +66,6 @@ fn next_report(lab: &mut Lab) -> Report {
     report
 }
 
-/// Checks that `holds` is true, and that it is false with `bug`.
-pub(super) fn needs_rule(bug: Bug, holds: impl Fn() -> bool) {
-    assert!(holds());
-    if ARE_BUILT_IN {
-        plant(Some(bug));
-        let holds = holds();
-        plant(None);
-        assert!(!holds, "{bug:?} makes no difference");
-    }
-}
-
 /// Replicas 0 and 1 apply two payments, each on another vote of the liar. Replica 2 has another
 /// batch with that number.
 fn certify_behind_a_twin(lab: &mut Lab) {
@@ -132,10 +121,6 @@ fn a_shelf_that_has_outlived_its_cut_pays_nothing_twice_and_is_cleared() {
 
 #[test]
 fn a_prepared_value_is_decided_without_its_data() {
-    needs_rule(Bug::CheckPreparedAgain, is_decided_without_its_data);
-}
-
-fn is_decided_without_its_data() -> bool {
     let (mut lab, payer, payee) = Lab::triad();
     lab.submit(0, &pay(&payer, 0, payee.address, 5));
     let is_commit = |mail: &Mail| matches!(&mail.message, Message::CutVote(vote) if vote.phase == Phase::Commit);
@@ -145,7 +130,7 @@ fn is_decided_without_its_data() -> bool {
     lab.live(3 * SECOND, |mail| !matches!(mail.message, Message::Batch(..) | Message::Excerpt(..)));
     let without_data = [0, 2].map(|node| next_seq(&lab, node, 0));
     lab.live(SECOND, |_| true);
-    (without_data, next_seq(&lab, 2, 0)) == ([1, 0], 1)
+    assert_eq!((without_data, next_seq(&lab, 2, 0)), ([1, 0], 1));
 }
 
 #[test]
@@ -191,22 +176,19 @@ fn later_views_repeat_the_first_list() {
 
 #[test]
 fn an_unsound_report_displaces_no_honest_one() {
-    needs_rule(Bug::KeepUnsoundReports, || {
-        let mut lab = with_liar();
-        let report = next_report(&mut lab);
-        lab.live(800_000, |_| true);
-        // The liar reports a certified payment behind a slot that only it and the proposer list.
-        let batch =
-            forge::batch(&lab, LIAR, 0, (0..2).map(|seq| payment(&lab, 0, seq, 1)).collect());
-        let votes = votes_on(&mut lab, &batch, &[1, 2]);
-        certify(&mut lab, &batch, &votes, 1);
-        lab.hand(LIAR, 2, Message::Contested(Box::new([1, 2].map(|n| payment(&lab, 0, 0, n)))));
-        let bits = Bounded::truncated(vec![naming(&batch, 1)]);
-        let contested = Bounded::truncated(vec![batch.payments[0].payment.slot()]);
-        lab.hand(LIAR, 2, signed(Report { bits, contested, ..report }));
-        lab.live(400_000, |_| true);
-        epoch(&lab, 0) == 2
-    });
+    let mut lab = with_liar();
+    let report = next_report(&mut lab);
+    lab.live(800_000, |_| true);
+    // The liar reports a certified payment behind a slot that only it and the proposer list.
+    let batch = forge::batch(&lab, LIAR, 0, (0..2).map(|seq| payment(&lab, 0, seq, 1)).collect());
+    let votes = votes_on(&mut lab, &batch, &[1, 2]);
+    certify(&mut lab, &batch, &votes, 1);
+    lab.hand(LIAR, 2, Message::Contested(Box::new([1, 2].map(|n| payment(&lab, 0, 0, n)))));
+    let bits = Bounded::truncated(vec![naming(&batch, 1)]);
+    let contested = Bounded::truncated(vec![batch.payments[0].payment.slot()]);
+    lab.hand(LIAR, 2, signed(Report { bits, contested, ..report }));
+    lab.live(400_000, |_| true);
+    assert_eq!(epoch(&lab, 0), 2);
 }
 
 /// Step 3 of the argument. Few messages find room, so the ledger refunds many in the same cut.
@@ -275,43 +257,39 @@ fn a_liar_cannot_stretch_a_run_over_another_payer_s_room_or_void_alone() {
 
 #[test]
 fn four_liars_of_nine_cannot_attest_a_credit() {
-    needs_rule(Bug::AttestByFew, || {
-        let mut lab = Lab::with(1, 9);
-        (9..27).for_each(|node| lab.stop(node));
-        let mut proposal = next_proposal(&mut lab);
-        let credit = forge::credit(lab.owner(9, 0).address, 0, [1; 32], lab.owner(0, 0).address, 7);
-        let (source, parcels) = (lab.places[9].id.shard, forge::one_by_one(&[credit]));
-        let point =
-            SourceCount { source, count: 1, epoch: Epoch(1), chain: parcels[0].after().chain };
-        proposal.value.consumed = Bounded::truncated(vec![point]);
-        let mut reports = proposal.reports.to_vec();
-        for report in reports.iter_mut().filter(|report| (1..5).contains(&report.replica.0)) {
-            report.sources = proposal.value.consumed.clone();
-            report.signature = StandIn::new(report.replica.0.into()).sign(&report.digest());
-        }
-        let signature = StandIn::new(1).sign(&proposal.digest());
-        let proposal = Proposal { reports: Bounded::truncated(reports), signature, ..proposal };
-        lab.hand(1, 0, Message::Proposal(Box::new(proposal)));
-        let parcels = Stretch(Bounded::truncated(parcels));
-        lab.hand(1, 0, Message::Chain(Box::new(ChainPart { source, parcels })));
-        stored::cut_votes(&lab.places[0].store, Epoch(1)).is_empty()
-    });
+    let mut lab = Lab::with(1, 9);
+    (9..27).for_each(|node| lab.stop(node));
+    let mut proposal = next_proposal(&mut lab);
+    let credit = forge::credit(lab.owner(9, 0).address, 0, [1; 32], lab.owner(0, 0).address, 7);
+    let (source, parcels) = (lab.places[9].id.shard, forge::one_by_one(&[credit]));
+    let point = SourceCount { source, count: 1, epoch: Epoch(1), chain: parcels[0].after().chain };
+    proposal.value.consumed = Bounded::truncated(vec![point]);
+    let mut reports = proposal.reports.to_vec();
+    for report in reports.iter_mut().filter(|report| (1..5).contains(&report.replica.0)) {
+        report.sources = proposal.value.consumed.clone();
+        report.signature = StandIn::new(report.replica.0.into()).sign(&report.digest());
+    }
+    let signature = StandIn::new(1).sign(&proposal.digest());
+    let proposal = Proposal { reports: Bounded::truncated(reports), signature, ..proposal };
+    lab.hand(1, 0, Message::Proposal(Box::new(proposal)));
+    let parcels = Stretch(Bounded::truncated(parcels));
+    lab.hand(1, 0, Message::Chain(Box::new(ChainPart { source, parcels })));
+    assert!(stored::cut_votes(&lab.places[0].store, Epoch(1)).is_empty());
 }
 
 #[test]
 fn a_bug_stops_the_replica_before_it_signs() {
-    let bugs =
-        [(Bug::IgnoreLock, 1, "breaks the lock"), (Bug::RecomputeVote, 0, "gets a second vote")];
-    for (bug, number, text) in bugs.into_iter().filter(|_| ARE_BUILT_IN) {
-        plant_with_assertions(bug);
-        let outcome = std::panic::catch_unwind(|| {
-            let mut lab = with_liar();
-            for (number, amount) in [(0, 1), (number, 2)] {
-                let batch = forge::batch(&lab, LIAR, number, vec![payment(&lab, 0, 0, amount)]);
-                votes_on(&mut lab, &batch, &[0]);
-            }
-        });
-        plant(None);
-        assert!(outcome.unwrap_err().downcast::<String>().unwrap().contains(text), "{bug:?}");
+    if !ARE_BUILT_IN {
+        return;
     }
+    plant_with_assertions(Bug::IgnoreLock);
+    let outcome = std::panic::catch_unwind(|| {
+        let mut lab = with_liar();
+        for (number, amount) in [(0, 1), (1, 2)] {
+            let batch = forge::batch(&lab, LIAR, number, vec![payment(&lab, 0, 0, amount)]);
+            votes_on(&mut lab, &batch, &[0]);
+        }
+    });
+    plant(None);
+    assert!(outcome.unwrap_err().downcast::<String>().unwrap().contains("breaks the lock"));
 }

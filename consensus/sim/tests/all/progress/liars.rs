@@ -132,15 +132,11 @@ fn nine() -> Lab {
     lab
 }
 
-pub(crate) fn is_answered_despite_quick_liars() -> bool {
-    let mut lab = nine();
-    lab.operate(5, 1, &call(&lab, 0, 0));
-    against_quick_reports(&mut lab, |lab| is_answered(lab, 1))
-}
-
 #[test]
 fn quick_liars_do_not_keep_their_sequencer() {
-    assert!(is_answered_despite_quick_liars());
+    let mut lab = nine();
+    lab.operate(5, 1, &call(&lab, 0, 0));
+    assert!(against_quick_reports(&mut lab, |lab| is_answered(lab, 1)));
 }
 
 #[test]

@@ -66,10 +66,6 @@ fn two_distant_replicas_replace_the_seat_between_them() {
 /// not the sequencer's fault.
 #[test]
 fn operations_behind_an_expired_one_raise_no_suspicion() {
-    assert!(is_calm_behind_an_expired_operation());
-}
-
-pub(crate) fn is_calm_behind_an_expired_operation() -> bool {
     let mut lab = Lab::new(0);
     [0, 2].into_iter().for_each(|node| lab.stop(node));
     for seq in 0..3 {
@@ -80,12 +76,12 @@ pub(crate) fn is_calm_behind_an_expired_operation() -> bool {
     lab.live(2 * SECOND, |_| true);
     let is_calm = |mail: &Mail| !matches!(&mail.message, Message::Standing(it) if it.complains);
     lab.live(8 * SECOND, is_calm);
-    let was_calm = lab.mail.is_empty();
+    assert!(lab.mail.is_empty());
     // Sent again, the first one takes the others along.
     lab.operate(1, 1, &call(&lab, 0, 3));
     (0..2).for_each(|seq| lab.operate(1, 0, &call(&lab, 0, seq)));
     lab.live(SECOND, |_| true);
-    was_calm && is_answered(&lab, 1)
+    assert!(is_answered(&lab, 1));
 }
 
 /// The sequencer serves one caller, and never receives the operations of another from the one

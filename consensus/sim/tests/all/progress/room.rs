@@ -1,10 +1,9 @@
 //! A liar of four can fill only its own share of memory, and keeps only the disk space that it pays
 //! for.
 
-use super::cuts::{LIAR, certify, needs_rule, payment, votes_on, with_liar};
+use super::cuts::{LIAR, certify, payment, votes_on, with_liar};
 use super::liars::{next_proposal, report_after, signed};
 use super::*;
-use smt_consensus::planted::Bug;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
 use smt_consensus::{Column, Write};
@@ -34,30 +33,28 @@ fn stored_bytes(lab: &Lab, node: usize) -> usize {
 
 #[test]
 fn a_real_payment_keeps_no_junk_on_disk() {
-    needs_rule(Bug::KeepJunk, || {
-        let mut lab = with_liar();
-        let batches = Vec::from_iter((0..4).map(|n| padded(&lab, n, payment(&lab, 0, n, 1))));
-        for batch in &batches {
-            let votes = votes_on(&mut lab, batch, &[0, 1, 2]);
-            certify(&mut lab, batch, &votes, 0);
-        }
-        lab.live(2 * SECOND, |_| true);
-        lab.restart(0);
-        lab.live(13 * SECOND, |_| true);
+    let mut lab = with_liar();
+    let batches = Vec::from_iter((0..4).map(|n| padded(&lab, n, payment(&lab, 0, n, 1))));
+    for batch in &batches {
+        let votes = votes_on(&mut lab, batch, &[0, 1, 2]);
+        certify(&mut lab, batch, &votes, 0);
+    }
+    lab.live(2 * SECOND, |_| true);
+    lab.restart(0);
+    lab.live(13 * SECOND, |_| true);
 
-        // What is left suffices for receipts, and for a node that replays the cuts.
-        for Batch { header, payments, .. } in &batches {
-            let store = &lab.places[0].store;
-            let (excerpt, vote) = stored::batch(store, &header.digest()).unwrap();
-            let path = excerpt.tree().unwrap().path(0).unwrap();
-            assert_eq!(path.root(payments[0].leaf(), header.count), Some(header.root));
-            assert!(vote.is_some() && stored::applied(store, &header.digest()).len() == 3);
-        }
-        let follower = lab.add(NodeId::follower(lab.places[0].id.shard));
-        lab.live(3 * SECOND, |_| true);
-        assert_eq!(lab.balance(follower, &lab.owner(0, 0).address), 396);
-        [0, 1, follower].iter().all(|node| stored_bytes(&lab, *node) < 5_000)
-    });
+    // What is left suffices for receipts, and for a node that replays the cuts.
+    for Batch { header, payments, .. } in &batches {
+        let store = &lab.places[0].store;
+        let (excerpt, vote) = stored::batch(store, &header.digest()).unwrap();
+        let path = excerpt.tree().unwrap().path(0).unwrap();
+        assert_eq!(path.root(payments[0].leaf(), header.count), Some(header.root));
+        assert!(vote.is_some() && stored::applied(store, &header.digest()).len() == 3);
+    }
+    let follower = lab.add(NodeId::follower(lab.places[0].id.shard));
+    lab.live(3 * SECOND, |_| true);
+    assert_eq!(lab.balance(follower, &lab.owner(0, 0).address), 396);
+    assert!([0, 1, follower].iter().all(|node| stored_bytes(&lab, *node) < 5_000));
 }
 
 /// Deletes what a replica that retains all payments deletes within a day.
