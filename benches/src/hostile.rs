@@ -12,11 +12,12 @@ mod chat;
 mod crowds;
 mod honest;
 pub(crate) mod pool;
+pub mod remote;
 mod strangers;
 mod treasury;
 mod usage;
 pub(crate) mod user;
-pub mod victim;
+mod victim;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;

@@ -6,7 +6,7 @@
 //! | [`schedule`] | when payments are due |
 //! | [`accounts`] | who pays whom, signatures made in advance, expected balances |
 //! | [`funding`] | accounts that one key funds, and their refund |
-//! | [`parts`] | several generators of one run |
+//! | [`part`], [`parts`] | several generators of one run |
 //! | [`calls`] | calls of an object beside the payments |
 //! | [`ledger`], [`pending`] | every payment of the run and its outcome; no I/O |
 //! | [`figures`] | figures of a step: latencies, seconds, the generator's delay |
@@ -35,6 +35,7 @@ pub mod ids;
 pub mod ledger;
 pub mod meter;
 pub mod options;
+pub mod part;
 pub mod parts;
 pub mod pending;
 pub mod progress;

@@ -59,7 +59,7 @@ enum Command {
     Hostile(smt_bench::hostile::Options),
     /// The attacks of `hostile` against a running shard, chat and follower, for scripts/test
     /// rehearsal.
-    Attack(smt_bench::hostile::victim::Options),
+    Attack(smt_bench::hostile::remote::Options),
     /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`.
     /// Anybody can derive their keys.
     Accounts {
@@ -117,7 +117,7 @@ fn main() -> ExitCode {
         Command::Peers(options) => smt_bench::peers::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Hostile(options) => smt_bench::hostile::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Attack(options) => {
-            smt_bench::hostile::victim::run(&options).map(|()| ExitCode::SUCCESS)
+            smt_bench::hostile::remote::run(&options).map(|()| ExitCode::SUCCESS)
         }
         Command::Accounts { level, count } => Ok(accounts(level, count)),
         Command::Testnet(options) => smt_bench::testnet::run(&options).map(|()| ExitCode::SUCCESS),

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use smt_hostile::Tally;
 
-use crate::load::parts::Part;
+use crate::load::part::Part;
 
 /// The version of this layout; readers refuse another one.
 pub const FORMAT: u32 = 1;

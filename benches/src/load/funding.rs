@@ -19,7 +19,7 @@ use smt_types::{Address, Amount, NetworkKind, Payment, Seq, ShardAddress, Signed
 
 use super::accounts::{AMOUNT_MAX, Accounts};
 use super::options::Options;
-use super::parts::PARTS_MAX;
+use super::part::PARTS_MAX;
 use super::progress::Progress;
 use crate::network::access::Access;
 use crate::network::target::{Held, Target};

@@ -9,7 +9,7 @@ use clap::{Args, ValueEnum};
 use serde::Serialize;
 use smt_genesis::Shape;
 
-use super::parts::Part;
+use super::part::Part;
 use super::schedule::{to_f64, to_u64};
 use crate::network::access::Access;
 use crate::network::namespaces::Links;

@@ -177,7 +177,7 @@ fn sum<T: Serialize + DeserializeOwned>(a: &T, b: &T) -> Result<T> {
 mod tests {
     use super::super::sample;
     use super::*;
-    use crate::load::parts::Part;
+    use crate::load::part::Part;
     use crate::result::Verdict;
 
     /// Part 1 has 980 payments of 1 ms, and part 2 has 20 of 2 ms.

@@ -21,6 +21,7 @@ mod signing;
 mod values;
 
 pub use forger::{Name, Scene};
+pub use messages::KINDS;
 
 use crate::keys::StandIn;
 use crate::random::Random;
@@ -32,11 +33,6 @@ use smt_types::{Bounded, Canonical, DenseTime, ReplicaIndex, SignedOperation, Si
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-
-/// The kinds of messages that liars forge. Only the last kind, `Cursor`, is left out. A cursor
-/// counts only at the sender's partner, and the liars have the same seats in all shards.
-pub const KINDS: &[Name] = Message::NAMES.split_last().unwrap().1;
-const _: () = assert!(matches!(Message::NAMES.last().unwrap().as_bytes(), b"Cursor"));
 
 /// The kinds that only pass on what a quorum has signed, so that a liar has nothing new to tell in
 /// them. A forgery of these counts as accepted once it has passed the gate.

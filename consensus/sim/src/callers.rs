@@ -6,9 +6,8 @@
 use crate::club;
 use crate::keys;
 use crate::random::Random;
-use crate::shape::{NETWORK, Shape};
+use crate::shape::{NETWORK, START_US, Shape};
 use crate::trader::{self, Call};
-use crate::world::START_US;
 use smt_consensus::{Done, Unordered};
 use smt_ledger::objects::{MAX_REGISTRY_FUEL, RegistryMethod, built_in, program_hash, registry_of};
 use smt_types::message::NodeId;

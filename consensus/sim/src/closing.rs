@@ -11,9 +11,8 @@
 use crate::callers::{COUNT, add};
 use crate::keys;
 use crate::lab::{Lab, Mail, pay};
-use crate::run::guarded;
 use crate::shape::{Shape, shape};
-use crate::watch::{Broken, Check, Watch};
+use crate::watch::{Broken, Check, Watch, guarded};
 use smt_consensus::replica::Voting;
 use smt_ledger::objects::built_in;
 use smt_types::{

@@ -4,11 +4,10 @@
 use crate::keys::{self, StandIn};
 use crate::machine::{Machine, PACE_US, answer_follower, ask_for_news};
 use crate::random::Random;
-use crate::shape::{NETWORK, Owner, Shape, shape};
+use crate::shape::{NETWORK, Owner, START_US, Shape, shape};
 use crate::state_sync::Fetched;
 use crate::store::Store;
 use crate::watch::{Broken, Watch};
-use crate::world::START_US;
 use smt_consensus::config::Params;
 use smt_consensus::executor::Job;
 use smt_consensus::verify::Refused;

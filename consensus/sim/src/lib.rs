@@ -60,6 +60,7 @@ pub mod hierarchy;
 pub mod keys;
 pub mod lab;
 pub mod machine;
+mod options;
 pub mod order;
 pub mod random;
 pub mod rogue;
@@ -75,4 +76,5 @@ pub mod wallets;
 pub mod watch;
 pub mod world;
 
-pub use run::{Options, Outcome, Verdict, simulate, sweep};
+pub use options::Options;
+pub use run::{Outcome, Verdict, simulate, sweep};

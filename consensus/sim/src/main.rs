@@ -11,7 +11,8 @@
 mod modes;
 
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
-use smt_sim::run::{Options, Totals, Verdict, simulate, sweep};
+use smt_sim::Options;
+use smt_sim::run::{Totals, Verdict, simulate, sweep};
 use smt_types::ShardAddress;
 use std::collections::BTreeMap;
 use std::process::ExitCode;

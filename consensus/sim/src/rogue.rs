@@ -5,7 +5,7 @@
 use crate::keys::StandIn;
 use crate::random::Random;
 use crate::shape::Shape;
-use crate::watch::routes::PlainRoutes;
+use crate::watch::PlainRoutes;
 use smt_ledger::objects::{built_in, registry_of};
 use smt_types::clock::MAX_TIME_US;
 use smt_types::credit::{Channel, Content, Credit, CreditBundle, Parcel, Stretch};

@@ -20,6 +20,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The number of every simulated network.
 pub const NETWORK: NetworkId = NetworkId(7);
 
+/// The wall clock when a run starts, microseconds since the Unix epoch.
+pub const START_US: u64 = 1_800_000_000_000_000;
+
 /// Paying accounts per shard.
 pub const OWNERS: usize = 10;
 
@@ -38,6 +41,10 @@ pub const PRICED: Limits = Limits {
     prices: Some(Prices { fee: Amount(2), unit_price: Amount(1), units_max: 1 << 15 }),
     ..Limits::DEVELOPMENT
 };
+
+/// Budgets that are so small that a simulated stranger can afford to exhaust them.
+pub(crate) const HOSTILE: Limits =
+    Limits { fuel_per_second: 20_000_000, bytes_per_second: 256 << 10, ..Limits::DEVELOPMENT };
 
 /// Routes through districts of three shards. A credit takes up to two hops among 9 shards, and up
 /// to three among 27.

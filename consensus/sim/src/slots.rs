@@ -14,9 +14,8 @@
 
 use crate::lab::{Lab, Mail, pay};
 use crate::random::Random;
-use crate::run::guarded;
 use crate::shape::Owner;
-use crate::watch::{Broken, Watch};
+use crate::watch::{Broken, Watch, guarded};
 use smt_consensus::Ledger as _;
 use smt_types::{Digest, Seq, SignedPayment};
 use std::collections::BTreeSet;

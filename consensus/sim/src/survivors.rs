@@ -18,8 +18,7 @@
 use crate::adversary::{Actions, Adversary, Powers, Scene, Sent};
 use crate::lab::{Lab, Mail, pay};
 use crate::random::Random;
-use crate::run::guarded;
-use crate::watch::{Broken, Watch};
+use crate::watch::{Broken, Watch, guarded};
 use smt_consensus::{Event, Ledger as _};
 use smt_types::cut::Phase;
 use smt_types::message::Message;

@@ -25,6 +25,7 @@
 //! too.
 
 pub mod budget;
+mod check;
 pub mod cuts;
 pub mod finals;
 pub mod gas;
@@ -32,6 +33,7 @@ pub mod ids;
 pub mod model;
 pub mod objects;
 pub mod order;
+mod plain_routes;
 pub mod records;
 pub mod restart;
 pub mod rogue;
@@ -40,6 +42,11 @@ pub mod seats;
 pub mod states;
 pub mod unlock;
 
+pub(crate) use check::guarded;
+pub use check::{Broken, Check};
+pub use plain_routes::PlainRoutes;
+
+use crate::hold;
 use crate::shape::Shape;
 use crate::store::Store;
 use smt_consensus::ports::{Column, Reader as _, Write};
@@ -56,22 +63,6 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
-
-/// A broken invariant: its name and what was seen.
-pub type Broken = (&'static str, String);
-
-/// The result of a check.
-pub type Check = Result<(), Broken>;
-
-/// Fails with an invariant's name unless a condition holds.
-#[macro_export]
-macro_rules! hold {
-    ($name:expr, $condition:expr, $($text:tt)+) => {
-        if !$condition {
-            return Err(($name, format!($($text)+)));
-        }
-    };
-}
 
 /// What a step has decided. Checked when its writes are durable.
 #[derive(Clone, Debug)]
@@ -373,7 +364,7 @@ impl Watch {
                 if let Some((id, ..)) =
                     credits.iter().find(|(_, payee, _)| !node.shard.contains(payee)) =>
             {
-                Err((routes::NAME, format!("{node} reports {id}, which it only passes on")))
+                Err((plain_routes::NAME, format!("{node} reports {id}, which it only passes on")))
             }
             Event::Credited(epoch, credits) => {
                 credits.iter().try_for_each(|(id, payee, amount)| {

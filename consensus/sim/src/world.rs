@@ -8,13 +8,13 @@ use crate::describe::{brief, describe, describe_event};
 use crate::faults::{Faults, Outage};
 use crate::hold;
 use crate::machine::Machine;
+use crate::options::Options;
 use crate::random::Random;
 use crate::rogue::Rogue;
-use crate::run::{Options, guarded};
-use crate::shape::{PRICED, SHRUNK, Shape, shape_along};
+use crate::shape::{HOSTILE, PRICED, SHRUNK, START_US, Shape, shape_along};
 use crate::state_sync::Fetched;
 use crate::store::Store;
-use crate::watch::{self, Broken, Fact, Watch};
+use crate::watch::{self, Broken, Fact, Watch, guarded};
 use smt_consensus::config::Params;
 use smt_consensus::executor::Job;
 use smt_consensus::prune::Pruner;
@@ -49,20 +49,32 @@ mod pruning;
 mod relays;
 mod replicas;
 mod restart;
+mod restart_plan;
 mod room;
 mod seats;
 mod siege;
 mod trouble;
 mod wire;
 
-/// The wall clock when a run starts, microseconds since the Unix epoch.
-pub const START_US: u64 = 1_800_000_000_000_000;
-
 /// Longest time after the end of faults until everything must be done.
 const PROGRESS_US: u64 = 60_000_000;
 
+/// A client whose call has waited this many microseconds also asks for confirmed reads.
+const IMPATIENCE_US: u64 = 1_500_000;
+
 /// Lines of the event log that a failure shows.
 const LOG_LINES: usize = 20_000;
+
+/// What a token stands for.
+#[derive(Clone, Copy, Debug)]
+enum Call {
+    /// An operation: caller and index.
+    Operation(usize, usize),
+    /// A confirmation, which must show all up to this ordinal.
+    Confirmation(u64),
+    /// An operation for whose answer nobody waits.
+    Stray,
+}
 
 /// What happens at a time.
 enum Event {
@@ -305,13 +317,13 @@ pub struct World {
     traders: Vec<Address>,
     clubs: Vec<Address>,
     /// What each token stands for, from 1.
-    tokens: Vec<calls::Call>,
+    tokens: Vec<Call>,
     /// The largest ordinal that each shard has answered.
     heard: BTreeMap<ShardAddress, u64>,
     operators: seats::Operators,
     watch: Watch,
     /// The restart that is still to come.
-    restart: Option<restart::Plan>,
+    restart: Option<restart_plan::Plan>,
     /// Whether a restart has lost entries of a log, so that the counts of programs no longer fit
     /// each other.
     has_lost_entries: bool,
@@ -379,7 +391,7 @@ impl World {
             // could never overtake the log if each answer had a single entry.
             faults.answer_bytes = faults.answer_bytes.max(2_000);
         }
-        let restart = restart.then(|| restart::Plan::draw(seed, &mut faults));
+        let restart = restart.then(|| restart_plan::Plan::draw(seed, &mut faults));
         let limits = if faults.prices { PRICED } else { smt_types::Limits::DEVELOPMENT };
         // So few that ordinary traffic makes cuts return payments and messages.
         let limits = if faults.traders && seed.is_multiple_of(2) {
@@ -390,7 +402,7 @@ impl World {
         if restart.is_none() {
             faults.draw_hostile(seed);
         }
-        let limits = if faults.hostile { hostile::LIMITS } else { limits };
+        let limits = if faults.hostile { HOSTILE } else { limits };
         let limits = if siege {
             faults = Faults::draw_siege(seed, &mut random);
             siege::limits(&faults, &mut random)

@@ -4,20 +4,17 @@ use std::{
     collections::{BTreeMap, VecDeque},
     io,
     iter::Sum,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
 };
 
-use libp2p::identity::Keypair;
 use serde::{Deserialize, Serialize};
-use smt_gossip::{Admission, NetworkTag, PeerAddr};
+use smt_gossip::PeerAddr;
 use tokio::{io::AsyncWriteExt as _, net::TcpStream, time::timeout};
 
 use crate::{
-    attacks::{Attack, Ground, Material},
+    Hostile,
+    attacks::{Attack, Ground},
     line::{Line, socket},
 };
 
@@ -31,19 +28,6 @@ const TOGETHER: u32 = 64;
 const TOGETHER_BYTES: usize = 64 << 10;
 /// Silent sockets held open.
 const HELD: usize = 256;
-
-/// A hostile peer.
-#[derive(Clone, Debug)]
-pub struct Hostile {
-    /// Its identity.
-    pub keypair: Keypair,
-    /// The network that it claims.
-    pub network: NetworkTag,
-    /// Its proof in the handshake: a member's, or none.
-    pub admission: Arc<dyn Admission>,
-    /// Data for the attacks.
-    pub material: Material,
-}
 
 /// What was sent, and what the victim did.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

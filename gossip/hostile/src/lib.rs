@@ -13,7 +13,9 @@
 pub mod attacks;
 pub mod flood;
 pub mod line;
+mod peer;
 pub mod wire;
 
 pub use attacks::{ATTACKS, Attack, Ground, Material};
-pub use flood::{Hostile, Tally};
+pub use flood::Tally;
+pub use peer::Hostile;

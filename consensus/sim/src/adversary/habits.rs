@@ -1,8 +1,9 @@
 //! The habits that a seed draws for an adversary. Each seed enables only a few, because moves get
 //! in each other's way (Groce et al., "Swarm Testing", ISSTA 2012).
 
+use super::Powers;
 use super::forger::{Name, Taste};
-use super::{KINDS, Powers};
+use super::messages::KINDS;
 use crate::random::Random;
 use smt_types::ReplicaIndex;
 

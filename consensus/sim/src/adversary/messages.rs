@@ -16,6 +16,11 @@ use smt_types::report::*;
 use smt_types::vote::*;
 use smt_types::*;
 
+/// The kinds of messages that liars forge. Only the last kind, `Cursor`, is left out. A cursor
+/// counts only at the sender's partner, and the liars have the same seats in all shards.
+pub const KINDS: &[Name] = Message::NAMES.split_last().unwrap().1;
+const _: () = assert!(matches!(Message::NAMES.last().unwrap().as_bytes(), b"Cursor"));
+
 /// Implements [`Forge`] for structs. An invented record is a remembered one, or consists of
 /// invented fields. The function after `=>` then makes those fields fit each other.
 macro_rules! records {

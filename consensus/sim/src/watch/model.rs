@@ -6,8 +6,8 @@
 use crate::hold;
 use crate::shape::Shape;
 use crate::watch::gas::COVERED;
-use crate::watch::objects::Objects;
-use crate::watch::routes::{self, PlainRoutes};
+use crate::watch::objects::{Objects, Outgoing};
+use crate::watch::plain_routes::{self, PlainRoutes};
 use crate::watch::{Broken, Check, KnownBatch, Watch};
 use smt_ledger::objects::registry_of;
 use smt_types::Payment;
@@ -37,9 +37,6 @@ pub struct Totals {
     /// Sum of balances.
     pub supply: i128,
 }
-
-/// What moves money: payment, payee, amount.
-pub(super) type Outgoing = (PaymentId, Address, u64);
 
 /// The agreed state of all shards.
 #[derive(Clone, Debug, Default)]
@@ -272,7 +269,7 @@ impl Model {
         if let Some(start) = self.starts.remove(&id) {
             let oldest = self.flows.entry((start, shard)).or_default().pop_front();
             hold!(
-                routes::NAME,
+                plain_routes::NAME,
                 oldest == Some(id),
                 "{id} overtakes {oldest:?} on the way from {start} to {shard}"
             );

@@ -4,7 +4,6 @@
 
 use crate::hold;
 use crate::watch::Check;
-use crate::watch::model::Outgoing;
 use smt_types::credit::{Content, Credit};
 use smt_types::log::position_of;
 use smt_types::operation::Outputs;
@@ -14,6 +13,9 @@ use std::mem::take;
 
 /// The invariant's name.
 pub const NAME: &str = "18 exactly-once delivery";
+
+/// What moves money: payment, payee, amount.
+pub(super) type Outgoing = (PaymentId, Address, u64);
 
 /// What is on its way to and from objects.
 #[derive(Clone, Debug, Default)]

@@ -54,7 +54,7 @@ impl Watch {
         let mut rows = smt_ledger::accounts(node.shard, store).map_err(refused)?;
         let foreign = rows.iter().find(|(address, _)| !node.shard.contains(address));
         hold!(
-            super::routes::NAME,
+            super::plain_routes::NAME,
             foreign.is_none(),
             "{node} keeps {foreign:?}, an account of another shard"
         );

@@ -2,7 +2,6 @@
 //! must often fail several times before anybody waits too long, and a run is short. The terms of
 //! the log are checked only in a siege, where messages are timely.
 
-use super::siege::IMPATIENCE_US;
 use super::*;
 use smt_consensus::stored;
 use smt_types::cut::{Phase, Proposal};

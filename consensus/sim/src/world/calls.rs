@@ -10,17 +10,6 @@ use smt_types::log::position_of;
 /// Mean time between two calls of a trader or of the registry.
 const TRADE_EVERY_US: u64 = 400_000;
 
-/// What a token stands for.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Call {
-    /// An operation: caller and index.
-    Operation(usize, usize),
-    /// A confirmation, which must show all up to this ordinal.
-    Confirmation(u64),
-    /// An operation for whose answer nobody waits.
-    Stray,
-}
-
 impl World {
     /// A caller calls, or asks for a confirmation.
     pub(super) fn calls(&mut self, caller: usize) -> Result<(), Broken> {

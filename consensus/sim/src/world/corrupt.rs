@@ -86,7 +86,7 @@ impl World {
             if self.nodes[node].machine.gate.operations(vec![call.clone()])[0].is_ok() {
                 self.count("hostile call");
                 self.siege.has_pooled = true;
-                self.operate(node, calls::Call::Stray, call)?;
+                self.operate(node, Call::Stray, call)?;
             }
         }
         Ok(())

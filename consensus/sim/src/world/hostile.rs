@@ -5,11 +5,6 @@ use super::*;
 use crate::{keys, trader};
 use smt_consensus::stored;
 use smt_ledger::objects::registry_of;
-use smt_types::Limits;
-
-/// So small that a simulation can afford to exhaust them.
-pub(super) const LIMITS: Limits =
-    Limits { fuel_per_second: 20_000_000, bytes_per_second: 256 << 10, ..Limits::DEVELOPMENT };
 
 /// The stranger's objects.
 const OBJECTS: usize = 3;
@@ -50,7 +45,7 @@ impl World {
                 Some(_) => {}
             }
         }
-        open.into_iter().try_for_each(|signed| self.operate(node, calls::Call::Stray, signed))
+        open.into_iter().try_for_each(|signed| self.operate(node, Call::Stray, signed))
     }
 
     /// Invariant 26, for what each honest replica has run.

@@ -161,7 +161,7 @@ impl World {
             let signed = self.callers[caller].attempt(recent, payer, self.calling.pick(&[1, 2]));
             self.watch.ids.attempts.insert(signed.operation.id(), recent);
             let replica = ReplicaIndex(self.calling.index(self.shape.replicas) as u8);
-            self.operate(self.index_of(NodeId { shard, replica }), calls::Call::Stray, signed)?;
+            self.operate(self.index_of(NodeId { shard, replica }), Call::Stray, signed)?;
         }
         let call = CallId::of(&self.callers[caller].attempt(any, Payer::Object, 1).operation);
         let seen = self.honest_replicas(shard).filter(|(node, _)| node.waiting.is_empty());

@@ -180,7 +180,7 @@ impl World {
         let signed = callers::add(keys::public_key(5, every), built_in(shard), seq, "stray", 1);
         let signed = callers::expiring(signed, self.now + smt_types::operation::CALL_US);
         for node in self.machines(|node| node.id.shard == shard) {
-            self.operate(node, calls::Call::Stray, signed.clone())?;
+            self.operate(node, Call::Stray, signed.clone())?;
         }
         self.at(every, Event::Stray { shard, every, seq: seq + 1 });
         Ok(())

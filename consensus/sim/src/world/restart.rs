@@ -4,13 +4,12 @@
 //! Clients keep their signed payments, and programs their counts. So the checks at the end of a run
 //! cover both networks.
 
+use super::restart_plan::Plan;
 use super::{Event, Node, World, cursors, lasting, pace, seats};
-use crate::faults::Faults;
 use crate::hold;
 use crate::keys::StandInChecker;
 use crate::random::Random;
 use crate::shape::Shape;
-use crate::store::Store;
 use crate::watch::Broken;
 use crate::watch::restart::{NAME, explains};
 use smt_ledger::ShardLedger;
@@ -28,36 +27,8 @@ use std::sync::Arc;
 /// The highest age of a backup, microseconds.
 const BACKUP_AGE_US: u64 = 4_000_000;
 
-/// What a seed has drawn for its restart.
-pub(super) struct Plan {
-    random: Random,
-    /// Whether one shard loses some of its stores, up to all but one.
-    loses_stores: bool,
-    /// Whether every shard splits into three.
-    grows: bool,
-    /// A copy of one machine's store from some seconds earlier. Its shard then loses all other
-    /// stores.
-    backup: Option<(usize, Store)>,
-}
-
 /// An export, with the name of its machine.
 type Exported = (String, Export);
-
-impl Plan {
-    /// Draws a plan, and takes out the faults that do not go with it.
-    pub(super) fn draw(seed: u64, faults: &mut Faults) -> Plan {
-        let mut random = Random::new(seed.rotate_left(24) ^ 0x2e57);
-        let (loses_stores, grows) =
-            (random.chance(400), faults.level <= 1 && faults.replicas <= 4 && random.chance(400));
-        // The money of a shard that signs anything cannot be explained.
-        faults.rogue = false;
-        if loses_stores && (faults.prices || random.chance(500)) {
-            // Without objects, all accounts can be recomputed whatever is lost.
-            (faults.call_every, faults.traders) = (0, false);
-        }
-        Plan { random, loses_stores, grows, backup: None }
-    }
-}
 
 impl World {
     pub(super) fn plan_restart(&mut self) {

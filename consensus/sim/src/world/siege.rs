@@ -40,9 +40,6 @@ const HICCUP_US: u64 = 800_000;
 /// The shortest time from one hiccup to the next, in microseconds. It keeps the network timely.
 const HICCUP_PAUSE_US: u64 = 2_500_000;
 
-/// A client whose call has waited this many microseconds also asks for confirmed reads.
-pub(super) const IMPATIENCE_US: u64 = 1_500_000;
-
 /// The owners of the attacked shard that send probes. Each other shard has one.
 pub(super) const PROBERS: usize = 2;
 
@@ -53,7 +50,7 @@ const BYTE_NS: u64 = 80;
 /// can use them up.
 pub(super) fn limits(faults: &Faults, random: &mut Random) -> Limits {
     let medium = Limits { bytes_per_second: 1 << 20, ..Limits::PUBLIC };
-    let budgets = random.pick(&[hostile::LIMITS, medium, Limits::PUBLIC]);
+    let budgets = random.pick(&[HOSTILE, medium, Limits::PUBLIC]);
     Limits { prices: PRICED.prices.filter(|_| faults.prices), ..budgets }
 }
 
@@ -275,7 +272,7 @@ impl World {
             self.siege.used_before = self.watch.budgets.used(shard);
             self.probe(shard, crate::keys::sign_operation(call))
         };
-        self.operate(probe.gateway, calls::Call::Stray, probe.request.clone())?;
+        self.operate(probe.gateway, Call::Stray, probe.request.clone())?;
         if self.now >= probe.since + IMPATIENCE_US {
             self.confirm(probe.gateway)?;
         }

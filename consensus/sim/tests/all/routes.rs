@@ -12,7 +12,7 @@ use smt_sim::forge;
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::shape::{SHRUNK, Shape, shape_along};
 use smt_sim::store::Store;
-use smt_sim::watch::routes::PlainRoutes;
+use smt_sim::watch::PlainRoutes;
 use smt_types::credit::{Channel, Parcel};
 use smt_types::message::Message;
 use smt_types::{Canonical, Epoch, Limits, PaymentId};

@@ -27,10 +27,13 @@
 )]
 
 pub mod corpus;
+mod development;
 pub mod memory;
 pub mod programs;
+mod scratch;
 pub mod seeds;
 pub mod session;
+mod simulated;
 mod targets;
 
 // The trie's proofs have targets with a reference trie behind them, which the tests beside them run

@@ -1,14 +1,14 @@
 //! The table of targets.
 
+mod answer;
 pub(crate) mod archive;
 pub(crate) mod files;
 pub(crate) mod proofs;
 pub(crate) mod wire;
 
-use crate::fuzz_bodies;
+pub use answer::Answer;
 
-/// How far an input has come: taken, or why not. Its words tell inputs apart, its numbers do not.
-pub type Answer = Result<String, String>;
+use crate::fuzz_bodies;
 
 /// A decoder of one kind of untrusted bytes.
 #[derive(Debug)]

@@ -9,7 +9,7 @@ use smt_consensus::replica::Voting;
 use smt_consensus::{Column, Write};
 use smt_sim::keys::sign_payment;
 use smt_sim::random::Random;
-use smt_sim::world::START_US;
+use smt_sim::shape::START_US;
 use smt_types::RequestId;
 use smt_types::batch::BatchPath;
 use smt_types::message::NodeId;

@@ -1,9 +1,8 @@
 //! The files of an archive.
 
-use super::Answer;
-use super::files::with_file;
-use super::wire::{exact, text};
-use crate::seeds::{CHECKER, shape, state};
+use super::answer::{Answer, exact, text};
+use crate::scratch::with_file;
+use crate::simulated::{CHECKER, shape, state};
 use smt_archive::balances::Balances;
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;

@@ -1,8 +1,9 @@
 //! Bytes from a disk.
 
-use super::Answer;
-use super::wire::{dev, exact, text};
-use crate::seeds::{CHECKER, shape, state};
+use super::answer::{Answer, exact, text};
+use crate::development::dev;
+use crate::scratch::with_file;
+use crate::simulated::{CHECKER, shape, state};
 use smt_base::config::Layered;
 use smt_consensus::config::{Config, Params};
 use smt_consensus::{Effects, Input, Ledger as _, Replica, stored};
@@ -20,25 +21,7 @@ use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::verdict::{MAX_VERDICT_BYTES, Verdict};
 use smt_types::{Epoch, Genesis};
 use smt_wallet::keystore::Keystore;
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
-
-/// Runs `read` on a file with these bytes, readable by its owner only.
-pub(crate) fn with_file<T>(name: &str, bytes: &[u8], read: impl FnOnce(&Path) -> T) -> T {
-    thread_local!(static DIR: tempfile::TempDir = tempfile::tempdir().unwrap());
-    DIR.with(|dir| {
-        let file = dir.path().join(name);
-        let opened = std::fs::OpenOptions::new()
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(&file);
-        opened.unwrap().write_all(bytes).unwrap();
-        read(&file)
-    })
-}
 
 /// An error with its causes, without the file's name.
 fn chain(error: &(dyn std::error::Error + 'static)) -> String {

@@ -1,7 +1,6 @@
 //! Files of light clients and provers.
 
-use super::Answer;
-use super::wire::{exact, text};
+use super::answer::{Answer, exact, text};
 use smt_api::example;
 use smt_ledger::history::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof};
 use smt_types::{Epoch, Slot, SnapshotHeader};

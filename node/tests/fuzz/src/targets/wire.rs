@@ -1,32 +1,18 @@
 //! Bytes from the network.
 
-use super::Answer;
-use crate::seeds::{CHECKER, State, shape, state};
+use super::answer::{Answer, exact, text};
+use crate::development::{Dev, dev};
+use crate::simulated::{CHECKER, State, shape, state};
 use smt_consensus::verify::Gate;
-use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::{Shape, network_of};
-use smt_gossip::{NetworkTag, PeerId, keypair_from_seed};
 use smt_hierarchy::{self as hierarchy, Hierarchy, Input, Params};
 use smt_ledger::snapshot::{Assembly, MAX_CHUNK_BYTES, StateChunk};
-use smt_replica::peers::{Authenticator, PeerBook, Records, forwarded, tag};
+use smt_replica::peers::{Records, forwarded};
 use smt_replica::sync;
 use smt_sim::keys::StandIn;
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
 use smt_types::payment::MAX_PAYMENT_BYTES;
-use smt_types::{Canonical, Digest, ReplicaIndex, ShardAddress, SignedPayment};
-use std::fmt::Display;
+use smt_types::{Canonical, ReplicaIndex, SignedPayment};
 use std::sync::{Arc, OnceLock};
-
-pub(crate) fn text(error: impl Display) -> String {
-    error.to_string()
-}
-
-/// Reads a value and holds its bytes against those it would be written as.
-pub(crate) fn exact<T: Canonical>(bytes: &[u8], max: usize) -> Result<T, String> {
-    let value = T::from_bytes(bytes, max).map_err(text)?;
-    assert!(value.to_bytes() == bytes, "one value has two byte forms");
-    Ok(value)
-}
 
 /// However the bytes are cut, they have the same frames.
 pub(crate) fn multiplexer(bytes: &[u8]) -> Answer {
@@ -43,38 +29,6 @@ pub(crate) fn multiplexer(bytes: &[u8]) -> Answer {
     } else {
         Ok(format!("{kinds:?}").replace(char::is_numeric, ""))
     }
-}
-
-/// A development network with real keys, as nodes know it.
-pub(crate) struct Dev {
-    pub(crate) network: Arc<smt_consensus::Network>,
-    pub(crate) hash: Digest,
-    pub(crate) tag: NetworkTag,
-    authenticator: Authenticator,
-    peers: [PeerId; 2],
-}
-
-/// The seed of the development network.
-pub(crate) const SEED: u64 = 1;
-
-pub(crate) fn dev() -> &'static Dev {
-    static DEV: OnceLock<Dev> = OnceLock::new();
-    DEV.get_or_init(|| {
-        let (network, hash) = network_of(&Shape::new(1, 3, SEED, 500).genesis()).unwrap();
-        let (network, peer_book) = (Arc::new(network), Arc::new(PeerBook::default()));
-        let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(0) };
-        let signer = Box::new(ReplicaSecrets::development(SEED, node));
-        let tag = tag(network.id, hash);
-        let peers =
-            [3, 4].map(|seed| keypair_from_seed(&mut [seed; 32]).unwrap().public().to_peer_id());
-        Dev {
-            authenticator: Authenticator::new(node, signer, hash, network.clone(), peer_book),
-            network,
-            hash,
-            tag,
-            peers,
-        }
-    })
 }
 
 pub(crate) fn hello(bytes: &[u8]) -> Answer {
