@@ -16,9 +16,9 @@ mod batch;
 #[cfg(target_arch = "x86_64")]
 mod lanes;
 
+use super::CONTEXT_RESEED;
 use super::cache::Cache;
 use super::comb::{Comb, Point, multiples};
-use super::{CONTEXT_BATCH_CHECK, CONTEXT_RESEED};
 use crate::codec::{DecodeError, WEAK_KEY, invalid};
 use crate::{Address, Digest, Domain};
 use borsh::{BorshDeserialize, BorshSerialize};

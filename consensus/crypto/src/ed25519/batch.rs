@@ -26,7 +26,8 @@
 //! by a hash of all keys, digests and signatures (Fiat–Shamir). Each invalid batch that an attacker
 //! tries, even offline, passes with probability 2⁻¹²⁸.
 
-use super::{CONTEXT_BATCH_CHECK, Item, KeyCache, PublicKey};
+use super::{Item, KeyCache, PublicKey};
+use crate::CONTEXT_BATCH_CHECK;
 use curve25519_dalek::constants::{ED25519_BASEPOINT_COMPRESSED, ED25519_BASEPOINT_POINT};
 use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::Scalar;

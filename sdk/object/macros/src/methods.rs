@@ -20,7 +20,8 @@ use syn::{
 };
 
 use crate::attributes::{self, MethodAttribute};
-use crate::{descriptions, documentation, method_constants, read};
+use crate::fields::{descriptions, documentation, read};
+use crate::method_constants;
 
 /// Expands one `impl` block. Returns the block without its method attributes, blocks with the
 /// method constants and the handles, and compile-time checks of the methods' calls of `emit`.

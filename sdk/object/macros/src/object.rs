@@ -8,7 +8,8 @@ use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{Attribute, Error, Ident, ItemStruct, Result, Type};
 
-use crate::{documentation, method_constants, named};
+use crate::fields::{documentation, named};
+use crate::method_constants;
 
 /// The maximum length of a field's name, in bytes. The name is part of every storage key under
 /// which the field's data is stored.

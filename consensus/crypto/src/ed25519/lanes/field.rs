@@ -20,28 +20,27 @@
 //! | `canonical` | 2⁶¹ | | the reduced value is below 2p, so p is subtracted at most once |
 
 mod ifma;
+mod limbs;
 mod narrow;
+
+pub(super) use limbs::Field;
 
 use core::arch::x86_64::{
     __m512i, __mmask8, _mm512_add_epi64, _mm512_and_si512, _mm512_cmpeq_epi64_mask,
-    _mm512_cmple_epu64_mask, _mm512_loadu_si512, _mm512_mask_blend_epi64, _mm512_mul_epu32,
-    _mm512_or_si512, _mm512_set1_epi64, _mm512_setzero_si512, _mm512_slli_epi64, _mm512_srli_epi64,
-    _mm512_storeu_si512, _mm512_sub_epi64, _mm512_test_epi64_mask,
+    _mm512_loadu_si512, _mm512_mask_blend_epi64, _mm512_or_si512, _mm512_setzero_si512,
+    _mm512_slli_epi64, _mm512_srli_epi64, _mm512_storeu_si512, _mm512_sub_epi64,
+    _mm512_test_epi64_mask,
 };
+use limbs::{BITS, LIMB_MAX, MASK, WIDE_MAX, add_19_times, assert_at_most, reduce, splat};
 
 #[inline]
 pub(crate) fn has_ifma() -> bool {
     is_x86_feature_detected!("avx512ifma")
 }
 
-const BITS: u32 = 51;
-const MASK: u64 = (1 << BITS) - 1;
 /// The limbs of 2p. Each is at least as large as any limb of an element, so adding 2p before a
 /// subtraction prevents underflow.
 const TWICE_P: [u64; 5] = [2 * (MASK - 18), 2 * MASK, 2 * MASK, 2 * MASK, 2 * MASK];
-
-const LIMB_MAX: u64 = MASK + (1 << 15);
-const WIDE_MAX: u64 = (1 << 61) - 1;
 
 /// Proves the bounds in the module's table at compile time. Compilation fails if an assertion fails
 /// or a value overflows 64 bits.
@@ -75,10 +74,6 @@ const _: () = {
 /// A single element, in the form that is used for constants and in memory.
 pub(super) type Limbs = [u64; 5];
 
-/// Eight field elements. Vector k holds limb k of all eight elements.
-#[derive(Clone, Copy)]
-pub(super) struct Field([__m512i; 5]);
-
 #[inline]
 #[target_feature(enable = "avx512f")]
 #[allow(unsafe_code, reason = "the intrinsic takes a raw pointer")]
@@ -93,54 +88,6 @@ pub(super) fn load(words: &[u64; 8]) -> __m512i {
 pub(super) fn store(words: &mut [u64; 8], lanes: __m512i) {
     // SAFETY: writes the 64 bytes of `words`, at any alignment.
     unsafe { _mm512_storeu_si512(words.as_mut_ptr().cast(), lanes) }
-}
-
-#[inline]
-#[target_feature(enable = "avx512f")]
-fn splat(word: u64) -> __m512i {
-    _mm512_set1_epi64(word.cast_signed())
-}
-
-#[inline]
-#[target_feature(enable = "avx512f")]
-fn assert_at_most(limbs: &[__m512i; 5], max: u64) {
-    if cfg!(any(test, debug_assertions)) {
-        for limb in limbs {
-            assert!(_mm512_cmple_epu64_mask(*limb, splat(max)) == 0xff, "a limb above {max:#x}");
-        }
-    }
-}
-
-/// Returns `sum + 19·small` in each lane. `small` must be below 2³², because the multiplier reads
-/// only 32 bits.
-#[inline]
-#[target_feature(enable = "avx512f")]
-fn add_19_times(sum: __m512i, small: __m512i) -> __m512i {
-    _mm512_add_epi64(sum, _mm512_mul_epu32(small, splat(19)))
-}
-
-/// Brings all limbs down to at most `LIMB_MAX`, without changing the value mod p. Each of `limbs`
-/// must be at most [`WIDE_MAX`].
-///
-/// The bits of each limb beyond the lowest 51 are carried into the next limb. The carry out of the
-/// top limb is multiplied by 19 and added to the lowest limb, since 2²⁵⁵ = 19 mod p.
-#[inline]
-#[target_feature(enable = "avx512f")]
-fn reduce(limbs: [__m512i; 5]) -> Field {
-    assert_at_most(&limbs, WIDE_MAX);
-    let mut carry = limbs;
-    let mut kept = limbs;
-    for k in 0..5 {
-        carry[k] = _mm512_srli_epi64::<BITS>(limbs[k]);
-        kept[k] = _mm512_and_si512(limbs[k], splat(MASK));
-    }
-    Field([
-        add_19_times(kept[0], carry[4]),
-        _mm512_add_epi64(kept[1], carry[0]),
-        _mm512_add_epi64(kept[2], carry[1]),
-        _mm512_add_epi64(kept[3], carry[2]),
-        _mm512_add_epi64(kept[4], carry[3]),
-    ])
 }
 
 impl Field {

@@ -11,7 +11,7 @@
 //! halves, each below 2·(2⁵⁰ + 2¹⁶). So a column is below 2⁵⁵. Since 2²⁵⁵ = 19 mod p, the reduction
 //! then adds 19 times column k + 5 to column k, which gives less than 2⁶⁰.
 
-use super::{Field, LIMB_MAX, reduce};
+use super::limbs::{Field, LIMB_MAX, reduce};
 use core::arch::x86_64::{
     __m512i, _mm512_add_epi64, _mm512_madd52hi_epu64, _mm512_madd52lo_epu64, _mm512_setzero_si512,
     _mm512_slli_epi64,

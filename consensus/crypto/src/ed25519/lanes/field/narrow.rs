@@ -10,7 +10,7 @@
 //! 10. It counts twice if i and j are both odd, since both weights were rounded up. It counts 19
 //! times if i + j ≥ 10, since 2²⁵⁵ = 19 mod p.
 
-use super::{Field, LIMB_MAX, add_19_times, reduce, splat};
+use super::limbs::{Field, LIMB_MAX, add_19_times, reduce, splat};
 use core::arch::x86_64::{
     __m512i, _mm512_add_epi64, _mm512_and_si512, _mm512_mul_epu32, _mm512_setzero_si512,
     _mm512_slli_epi64, _mm512_sllv_epi64, _mm512_srli_epi64,
