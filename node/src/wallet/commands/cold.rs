@@ -4,9 +4,11 @@
 //! Neither keeps a record of what was signed. Signing again with the same request id is harmless,
 //! whatever the seq, and signing the id's cancellation takes a mistake back.
 
+use super::accounts::{payee_of, payer_seed};
+use super::context::Context;
 use super::outcome::{announce_fee, ended, paid_report, patience, until_proven};
-use super::{Context, payee_of, payer_seed, read_input, silence};
 use crate::wallet::cli::{Sign, Submit};
+use crate::wallet::input::read_input;
 use serde_json::json;
 use smt_api::error::ErrorKind;
 use smt_base::durable;
@@ -24,6 +26,7 @@ use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::send::{Sender, advice};
+use smt_wallet::silence;
 use std::path::Path;
 use std::time::Duration;
 

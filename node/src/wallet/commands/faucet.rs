@@ -1,6 +1,7 @@
 //! `smt-node wallet faucet`: requests money from a faucet, and waits until it arrives.
 
-use super::{Context, account_or_only_key};
+use super::accounts::account_or_only_key;
+use super::context::Context;
 use crate::wallet::cli::Faucet;
 use serde_json::json;
 use smt_api::error::ErrorKind;

@@ -5,8 +5,9 @@
 //! payment's command, and would then pay under a new id. That command closes the id once it has
 //! printed that the id is cancelled.
 
+use super::accounts::{account_or_only_key, payer_seed};
+use super::context::Context;
 use super::outcome::{announce_fee, ended};
-use super::{Context, account_or_only_key, payer_seed};
 use crate::wallet::cli::{Cancel, Open};
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, lines};

@@ -1,6 +1,7 @@
 //! The subcommands of `smt-node wallet` that manage keys: `new`, `phrase`, `recover` and `list`.
 
-use super::{Context, NO_KEYS, hrp, only_key};
+use super::accounts::NO_KEYS;
+use super::context::{Context, hrp};
 use crate::wallet::cli::{List, New, Recover, ShowPhrase};
 use serde_json::json;
 use smt_base::durable;
@@ -8,6 +9,7 @@ use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::ShardAddress;
 use smt_types::address::Hrp;
 use smt_wallet::address_of;
+use smt_wallet::defaults::only_key;
 use smt_wallet::keystore::{Cost, KeyEntry, KeyName, Keystore, KeystoreError};
 use smt_wallet::phrase::Phrase;
 use smt_wallet::secret::{prompt_seed, read_seed, read_words};

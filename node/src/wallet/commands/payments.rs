@@ -2,8 +2,10 @@
 //! objects. Each pays under a [request id](smt_wallet::ids), so repeating an interrupted command is
 //! safe.
 
+use super::accounts::{payee_of, payer_seed};
+use super::context::{Context, network_of};
 use super::outcome::{announce_fee, paid_report, patience, until_proven};
-use super::{Context, memo_text, network_of, payee_of, payer_seed, silence};
+use super::output::memo_text;
 use crate::wallet::cli::{Send, Sum, Wait, What};
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, confirm, say};
@@ -19,6 +21,7 @@ use smt_wallet::remote::Remote;
 use smt_wallet::request::WalletRequest;
 use smt_wallet::secret::Seed;
 use smt_wallet::send::{Sender, Terms, failed};
+use smt_wallet::silence;
 use std::time::Duration;
 
 pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Report, Failure> {

@@ -1,9 +1,8 @@
 //! The subcommands of `smt-node wallet` for private payments. They unlock the user's key, connect
 //! to a node, and leave the rest to [`smt_private`].
 
-use super::{
-    Context, bad_address, check_prefix, network_of, offline_keyring, only_key, payee_of, silence,
-};
+use super::accounts::{bad_address, check_prefix, payee_of};
+use super::context::{Context, network_of, offline_keyring};
 use crate::wallet::cli::private::{
     Owner, Pool, PoolAction, Shield, ShowAddress, Timeout, Unshield, View, WriteViewingKey,
 };
@@ -14,10 +13,12 @@ use smt_base::output::{Exit, Failure, Report, quietly, say};
 use smt_pool::{PrivateAddress, SpendingKey, ViewingKey};
 use smt_private::{BuyGas, NetworkPool, Node, Request, report};
 use smt_types::Address;
+use smt_wallet::defaults::only_key;
 use smt_wallet::ids::Once;
 use smt_wallet::keyring::Keyring;
 use smt_wallet::network::Network;
 use smt_wallet::secret::{PassphraseSource, Seeds, read_words};
+use smt_wallet::silence;
 use smt_workbench::pool::{buy_gas, create_pool};
 use smt_workbench::signer::Signer;
 use std::time::Duration;

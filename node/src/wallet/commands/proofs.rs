@@ -4,9 +4,12 @@
 //! A payment's ordinary receipt proves that the payment is final. A [`HistoryReceipt`] proves that
 //! a payment, a credit or an operation is part of a shard's history.
 
+use super::accounts::account_of;
+use super::context::Context;
+use super::output::{cbor_text, memo_text, write_out};
 use super::restarted;
-use super::{Context, account_of, cbor_text, memo_text, read_input, write_out};
 use crate::wallet::cli::{FetchGenesis, FetchReceipt, VerifyReceipt};
+use crate::wallet::input::read_input;
 use serde_json::{Value, json};
 use smt_api::methods::{GetHistoryReceipt, GetReceipt};
 use smt_api::schema::{ById, RecordQuery, Stage};

@@ -1,9 +1,9 @@
 //! The commands `wallet balance` and `wallet history`, which show what a node reports about an
 //! account, without verifying it.
 
-use super::{
-    Context, NO_KEYS, account_of, account_or_only_key, call_text, memo_text, parse_address,
-};
+use super::accounts::{NO_KEYS, account_of, account_or_only_key, parse_address};
+use super::context::Context;
+use super::output::{call_text, memo_text};
 use crate::wallet::cli::{Balance, History};
 use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
