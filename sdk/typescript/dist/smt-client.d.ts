@@ -561,9 +561,9 @@ declare const PREFIXES: {
 /** Encodes the 32 bytes of an address as bech32m. */
 declare const addressText: (address: Uint8Array, prefix: string) => string;
 /**
- * Decodes an address to its 32 bytes. Throws `bad_address` if it is mistyped, and `wrong_prefix` if
- * `prefix` is given and the address has another. Neither error quotes the text, which might be a
- * secret that was passed by mistake.
+ * Decodes an address to its 32 bytes. Throws `bad_address` if it is mistyped, or if `prefix` is
+ * given and the address has another. The error does not quote the text, which might be a secret
+ * that was passed by mistake.
  */
 declare function addressBytes(text: string, prefix?: string): Uint8Array;
 /** Returns an address's prefix, which is the part before bech32m's separator `1`. */
@@ -1376,7 +1376,7 @@ declare class Wallet {
     reach(payment: Payment, wait: Stage, options?: WaitOptions): Promise<Payment>;
     /**
      * Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt`
-     * or `smt-node receipt verify`.
+     * or `smt-node verify`.
      */
     receipt(id: string, options?: WaitOptions): Promise<string>;
     /** Yields this account's payments, newest first and unverified. See `Connection.history`. */

@@ -25,6 +25,7 @@
 // longer has a call's outcome.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, randomBytes } from "@noble/hashes/utils.js";
+import { encode, type Plain } from "./cbor.js";
 import { type Clocks } from "./clock.js";
 import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
@@ -40,6 +41,7 @@ import { checkedId, idBytes, idTimeMs, type Invocation, withInvocation } from ".
 import { despiteRateLimit, FORGOTTEN } from "./retry.js";
 import { argumentsDigest, type CallId, type RanCall, readVerdict } from "./verdict.js";
 import { Deadline, PATIENCE_MS, type WaitOptions } from "./wait.js";
+import { ARGUMENT_BYTES_MAX } from "./wallet-request.js";
 
 /** A call before it is signed. */
 export interface Unsigned {
@@ -54,6 +56,23 @@ export interface Unsigned {
   payer?: "caller" | undefined;
   /** The request id, if the call has one. */
   id?: string | undefined;
+}
+
+/**
+ * The fuel limit that calls request. A node grants no more, even if a call asks for more. @internal
+ */
+export const FUEL_MAX = 10_000_000;
+
+/** Builds an unsigned call. Throws `invalid_value` if the arguments are too long. @internal */
+export function unsignedCall(object: Address, method: number, values: Plain): Unsigned {
+  const args = encode(values);
+  if (args.length > ARGUMENT_BYTES_MAX) {
+    throw new SmtError(
+      "invalid_value",
+      `the arguments have ${args.length} bytes; at most ${ARGUMENT_BYTES_MAX} are allowed`,
+    );
+  }
+  return { object, method, arguments: args, fuel: FUEL_MAX };
 }
 
 /** A call that has succeeded. Its answer is CBOR. */

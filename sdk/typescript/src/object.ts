@@ -11,8 +11,8 @@
 // that, because its ordinal replaces the recorded ordinal.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { type Unsigned } from "./calls.js";
-import { decode, encode, type Plain } from "./cbor.js";
+import { type Unsigned, unsignedCall } from "./calls.js";
+import { decode } from "./cbor.js";
 import { type Connection } from "./connection.js";
 import { isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
@@ -29,7 +29,6 @@ import { OUT_OF_DATE } from "./retry.js";
 import { type Source, type Stream, streamOf } from "./stream.js";
 import { waitForMessages } from "./trace.js";
 import { overall, shared, type WaitOptions } from "./wait.js";
-import { ARGUMENT_BYTES_MAX } from "./wallet-request.js";
 import { Wallet } from "./wallet.js";
 import { WebWallet } from "./web-wallet.js";
 
@@ -137,10 +136,6 @@ export interface ObjectProof {
   light?: string;
 }
 
-/**
- * The fuel limit that calls request. A node grants no more, even if a call asks for more. @internal
- */
-export const FUEL_MAX = 10_000_000;
 /**
  * After this many attempts at a read have found the endpoint behind, the next attempt is a
  * confirmed read, because the ordinal that the client requires might be false.
@@ -598,7 +593,7 @@ export class SharedObject {
   #encode<A>(method: number, form: Form<A>, values: A): Unsigned {
     // Encoding checks that `method` is a valid u32. The empty address prefix is not used.
     t.u32.write(method, "");
-    return unsigned(this.#address, method, form.write(values, addressPrefix(this.#address)));
+    return unsignedCall(this.#address, method, form.write(values, addressPrefix(this.#address)));
   }
 
   /** Decodes CBOR with `form`. Throws `unexpected_answer` with `details` if it does not fit. */
@@ -638,16 +633,4 @@ export const partsOf = (object: SharedObject): Parts => Reflect.get(object, PART
 export function signerOf({ signer }: Parts): Signer {
   if (!signer) throw new SmtError("no_key", "changing an object needs a key or another signer");
   return signer;
-}
-
-/** Builds an unsigned call. Throws `invalid_value` if the arguments are too long. @internal */
-export function unsigned(object: Address, method: number, values: Plain): Unsigned {
-  const args = encode(values);
-  if (args.length > ARGUMENT_BYTES_MAX) {
-    throw new SmtError(
-      "invalid_value",
-      `the arguments have ${args.length} bytes; at most ${ARGUMENT_BYTES_MAX} are allowed`,
-    );
-  }
-  return { object, method, arguments: args, fuel: FUEL_MAX };
 }

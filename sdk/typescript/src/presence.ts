@@ -10,11 +10,12 @@
 // renews the will along with the lease. A will belongs to one socket, so each new socket gets a new
 // session.
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { unsignedCall } from "./calls.js";
 import { encode, type Plain } from "./cbor.js";
 import { notify, signerError, SmtError } from "./error.js";
 import { type Form } from "./form.js";
 import { addressPrefix, type Signer } from "./key.js";
-import { type Parts, partsOf, type SharedObject, signerOf, unsigned } from "./object.js";
+import { type Parts, partsOf, type SharedObject, signerOf } from "./object.js";
 import { bindMethods } from "./reactive.js";
 import { overall, type WaitOptions } from "./wait.js";
 
@@ -240,7 +241,7 @@ class SessionKeeper {
     // `signAlone` signs the call in a lane of its own, and does not send it.
     const signing = connection
       .calls()
-      .signAlone(this.#signer, { ...unsigned(address, LEAVE, [session]), payer }, options);
+      .signAlone(this.#signer, { ...unsignedCall(address, LEAVE, [session]), payer }, options);
     const operation = await signing.catch((error) => Promise.reject(signerError(error)));
     // This throws a retryable error if the socket has changed during the signing.
     this.#link.expect(generation);
@@ -271,6 +272,6 @@ class SessionKeeper {
     const { connection, address, payer } = this.#parts;
     await connection
       .calls()
-      .make(this.#signer, { ...unsigned(address, method, values), payer }, options);
+      .make(this.#signer, { ...unsignedCall(address, method, values), payer }, options);
   }
 }

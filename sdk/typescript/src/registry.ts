@@ -4,13 +4,13 @@
 //
 // Each of them takes several steps, and `overall` makes those steps share the user's timeout.
 import { bytesToHex, isBytes } from "@noble/hashes/utils.js";
+import { unsignedCall } from "./calls.js";
 import { decode, encode, type Plain } from "./cbor.js";
 import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
 import { badReply, SmtError } from "./error.js";
 import { type Address, t } from "./form.js";
 import { addressBytes, addressText, digest, hex32, type Signer } from "./key.js";
-import { unsigned } from "./object.js";
 import { bytesField, textField } from "./reply.js";
 import { overall, type WaitOptions } from "./wait.js";
 
@@ -186,7 +186,7 @@ async function registryCaller(
       return (
         await connection
           .calls()
-          .make(signer, { ...unsigned(object, method, values), fuel: FUEL }, options)
+          .make(signer, { ...unsignedCall(object, method, values), fuel: FUEL }, options)
       ).answer;
     } catch (error) {
       if (error instanceof SmtError && error.kind === "no_gas")

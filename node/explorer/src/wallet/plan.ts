@@ -16,7 +16,7 @@ import {
   Wallet,
   type WalletRequest,
 } from "../../../../sdk/typescript/src/index.js";
-import { FUEL_MAX } from "../../../../sdk/typescript/src/object.js";
+import { FUEL_MAX } from "../../../../sdk/typescript/src/calls.js";
 import { checkTerms, isObject } from "../../../../sdk/typescript/src/payment.js";
 import { idTimeMs } from "../../../../sdk/typescript/src/request.js";
 import {

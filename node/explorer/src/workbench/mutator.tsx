@@ -4,7 +4,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { useState } from "preact/hooks";
 import { type Payment, type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { readCost } from "../../../../sdk/typescript/src/gas.js";
-import { unsigned } from "../../../../sdk/typescript/src/object.js";
+import { unsignedCall } from "../../../../sdk/typescript/src/calls.js";
 import { readOutcome } from "../../../../sdk/typescript/src/operation.js";
 import { callMemo, SENT_BYTES_MAX } from "../../../../sdk/typescript/src/payment.js";
 import { asError } from "../net.js";
@@ -81,7 +81,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     // trust, except on a development network.
     requirePinForKeyFile(bench);
     if (caller.source === "file" && !isProven) throw new SmtError("unproven", UNPROVEN);
-    const call = unsigned(address, method.id, values);
+    const call = unsignedCall(address, method.id, values);
     if (amount > 0n) {
       if (call.arguments.length > SENT_BYTES_MAX)
         throw new SmtError(
@@ -111,7 +111,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     const params = {
       object: bench.address,
       method: method.id,
-      arguments: bytesToHex(unsigned(bench.address, method.id, values).arguments),
+      arguments: bytesToHex(unsignedCall(bench.address, method.id, values).arguments),
     };
     const reply = await bench.connection.call("smt_simulate", params, {
       signer: bench.caller.signer,

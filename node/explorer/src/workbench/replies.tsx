@@ -5,7 +5,7 @@
 // retries it.
 import { useState } from "preact/hooks";
 import { type SmtError } from "../../../../sdk/typescript/src/index.js";
-import { unsigned } from "../../../../sdk/typescript/src/object.js";
+import { unsignedCall } from "../../../../sdk/typescript/src/calls.js";
 import { asError } from "../net.js";
 import { Address, Card, type Column, Foreign, href, Reported, Table } from "../ui.js";
 import { announceChange, makeCall, requirePinForKeyFile, useBench } from "./bench.js";
@@ -38,7 +38,7 @@ function Retry({ number }: FailedReply) {
     // This throws if a key from a file would sign for a genesis that the user has not chosen to
     // trust, except on a development network.
     requirePinForKeyFile(bench);
-    await makeCall(bench, unsigned(bench.address, RETRY, [BigInt(number)]));
+    await makeCall(bench, unsignedCall(bench.address, RETRY, [BigInt(number)]));
   };
   const run = async () => {
     setLast({ busy: true });
