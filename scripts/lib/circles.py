@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Finds circles of imports between the files of a crate.
 
-    circles.py              checks every crate of the product; exits 1 and names a circle for each
+    circles.py              checks every crate of the project; exits 1 and names a circle for each
                             crate that has one
     circles.py FOLDER ...   checks only these `src` folders
     circles.py --test       tests itself on a small crate with planted circles
@@ -15,26 +15,21 @@ it, because it needs none. The cores are exempt, because the files of one state 
 other as its steps follow each other.
 
 Comments, strings, re-exports themselves, and items or files for tests do not count. One circle is
-allowed: a module and a single file inside it may import each other, so `driver/events.rs` may
-complete a type of `driver.rs`. Any longer circle through `driver.rs` is refused.
+allowed: a module and a single file inside it may import each other, if one of them imports only
+types, or if `driver/events.rs` completes a type of `driver.rs` with an `impl`. Any longer circle
+through `driver.rs` is refused.
+
+`imports.py` checks TypeScript and Python.
 """
 
+import os
 import re
 import sys
 import tempfile
-import tomllib
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-TEST_TOOLS = [
-    "consensus/sim",
-    "gossip/hostile",
-    "node/tests/fuzz",
-    "node/tests/harness",
-    "benches",
-    "sdk/examples",
-    "sdk/fixtures",
-]
+BUILT = {"dist", "node_modules", "out", "target"}
 
 NOISE = re.compile(
     r'//[^\n]*|/\*.*?\*/|b?r(#*)".*?"\1|b?"(?:\\.|[^"\\])*"|b?\'(?:\\.[^\']*|[^\\\'])\'', re.S
@@ -46,6 +41,7 @@ USE = re.compile(r"(\bpub(?:\(\w+\))?\s+)?\buse\s+([^;<]+);")
 PATH = re.compile(r"\b[A-Za-z_]\w*(?:::[A-Za-z_]\w*)+")
 IMPL = re.compile(r"^impl(?:<.*?>)? (?:[^{]+? for )?(\w+)[^{]*\{$(.*?)^\}", re.M | re.S)
 METHOD = re.compile(r"^    (?:\w+(?:\(\w+\))? )*fn (\w+)", re.M)
+TYPE = re.compile(r"[A-Z](?:\w*[a-z]\w*)?")
 CALL = re.compile(r"\b(?:self\s*\.|Self::)(\w+)(?:::<[^(]*>)?\(")
 
 
@@ -115,6 +111,8 @@ class Crate:
             at = (*module, first)
         elif self.names[module].get(first, path)[0] != first:
             return self.resolve(module, self.names[module][first] + rest)
+        elif self.is_inherited(module, first):
+            return self.resolve(module[:-1], path)
         else:
             return None
         while rest and rest[0] == "super":
@@ -124,6 +122,10 @@ class Crate:
         if rest and rest[0] in self.names[at]:
             return self.resolve(at, self.names[at][rest[0]] + rest[1:]) or at
         return at
+
+    def is_inherited(self, module, name):
+        """Whether `use super::*` gives a module the name of one of its siblings."""
+        return self.names[module].get("*") == ["super", "*"] and (*module[:-1], name) in self.files
 
     def calls(self):
         """For each module the modules that implement the methods which it calls on its own
@@ -146,32 +148,50 @@ class Crate:
             } - {None, module}
         return graph
 
+    def paths(self, module):
+        """The paths that a module imports or spells out."""
+        text = self.texts[module]
+        code = USE.sub("", text)
+        words = set(re.findall(r"(?<!mod )\b\w+", code))
+        paths = PATH.findall(code)
+        for public, tree in USE.findall(text):
+            paths += [path for path, name in leaves(tree) if not public or name in words]
+        return [path.split("::") for path in paths]
+
     def imports(self):
         """For each module the modules whose files it imports."""
-        graph = {}
-        for module, text in self.texts.items():
-            code = USE.sub("", text)
-            words = set(re.findall(r"(?<!mod )\b\w+", code))
-            paths = PATH.findall(code)
-            for public, tree in USE.findall(text):
-                paths += [path for path, name in leaves(tree) if not public or name in words]
-            graph[module] = {self.resolve(module, path.split("::")) for path in paths} - {
-                None,
-                module,
-            }
-        return graph
+        return {
+            module: {self.resolve(module, path) for path in self.paths(module)} - {None, module}
+            for module in self.texts
+        }
+
+    def takes_only_types(self, module, source):
+        """Whether all that `module` imports from `source` is types."""
+        paths = [path for path in self.paths(module) if self.resolve(module, path) == source]
+        items = [path for path in paths if (*source[:-1], path[-1]) != source]
+        return all(any(TYPE.fullmatch(name) for name in path) for path in items)
+
+    def may_import_each_other(self, one, other):
+        parent, child = sorted([one, other], key=len)
+        types = [name for name, _ in IMPL.findall(self.texts[child])]
+        completes = any(
+            re.search(rf"\b(?:struct|enum) {name}\b", self.texts[parent]) for name in types
+        )
+        return child[: len(parent)] == parent and (
+            completes or self.takes_only_types(one, other) or self.takes_only_types(other, one)
+        )
 
 
-def circle(graph):
-    """One shortest forbidden circle of a graph of modules, as a list; empty if there is none."""
+def circle(graph, is_allowed=lambda one, other: False):
+    """One shortest circle of a graph, as a list; empty if there is none. Two nodes may form a
+    circle by themselves if `is_allowed` says so."""
     found = []
     for start in sorted(graph):
         for second in sorted(graph[start]):
-            is_nested = all(a == b for a, b in zip(start, second))
             ways, seen = [[start, second]], {start, second}
             for way in ways:
                 imported = graph.get(way[-1], set())
-                if start in imported and not (is_nested and len(way) == 2):
+                if start in imported and not (len(way) == 2 and is_allowed(*way)):
                     found.append(way)
                     break
                 ways += [[*way, to] for to in sorted(imported - seen)]
@@ -193,22 +213,25 @@ def check(folder, is_strict=True):
                 tops.setdefault(module[:1], set()).update(
                     {to[:1] for to in imported} - {module[:1]}
                 )
-        for what, way in (("modules", circle(tops)), ("files", circle(files))):
+        ways = {"modules": circle(tops), "files": circle(files, crate.may_import_each_other)}
+        for what, way in ways.items():
             if way:
                 names = " -> ".join("::".join(at) or root.name for at in [*way, way[0]])
                 found.append(f"{root}: {what} import each other in a circle: {names}")
     return found
 
 
-def product():
-    """The `src` folders of all members of the workspace, except the tools for tests."""
-    members = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["members"]
-    crates = [crate for member in members for crate in sorted(ROOT.glob(member))]
-    return [
-        crate / "src"
-        for crate in crates
-        if not any(crate.is_relative_to(ROOT / tool) for tool in TEST_TOOLS)
-    ]
+def project_files(root=ROOT):
+    """The files in a folder, except those that are built or installed."""
+    for folder, folders, names in os.walk(root):
+        folders[:] = sorted(name for name in folders if name not in BUILT and name[0] != ".")
+        yield from (Path(folder, name) for name in sorted(names))
+
+
+def sources():
+    """The `src` folders of all crates, whichever workspace they belong to."""
+    manifests = [file for file in project_files() if file.name == "Cargo.toml"]
+    return [file.with_name("src") for file in manifests if "[package]" in file.read_text()]
 
 
 def test():
@@ -243,6 +266,13 @@ def test():
     assert circles(b_d="use super::B;", b="mod c; mod d; pub use c::C; struct B(C);") == [
         "b -> b::c -> b::d -> b"
     ]
+    # A module and a file inside it that need each other's functions.
+    calls_down, calls_up = "mod c; mod d; struct B; fn f() { d::g() }", "use super::{B, f};"
+    assert circles(a="", b=calls_down, b_d=calls_up) == ["b -> b::d -> b"]
+    assert circles(a="", b=calls_down, b_d="use super::B;") == []
+    assert circles(a="", b=calls_down, b_d=calls_up + "\nimpl B {\n}") == []
+    # A sibling whose name comes from `use super::*`.
+    assert circles(b_d="use super::*; fn f() { c::g() }") == ["b::c -> b::d -> b::c"]
     # Two files that complete one type, and call each other's methods without an import.
     impl = "use super::B;\nimpl B {{\n    pub(crate) async fn {}(&self) {{\n        self.{}().await\n    }}\n}}"
     with_type = "mod c; mod d; struct B;"
@@ -250,16 +280,15 @@ def test():
     assert circles(a="", b=with_type, b_c=impl.format("f", "g"), b_d=impl.format("g", "f")) == [
         "b::c -> b::d -> b::c"
     ]
-    assert (
-        ROOT / "consensus/ledger/src" in product() and ROOT / "consensus/sim/src" not in product()
-    )
+    crates = ["consensus/sim", "node/daemon/store", "sdk/examples/chat"]
+    assert all(ROOT / crate / "src" in sources() for crate in crates)
 
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--test"]:
         test()
         sys.exit(0)
-    folders = [Path(folder).resolve() for folder in sys.argv[1:]] or product()
+    folders = [Path(folder).resolve() for folder in sys.argv[1:]] or sources()
     found = [
         line for folder in folders for line in check(folder, folder.is_relative_to(ROOT / "node"))
     ]
