@@ -249,7 +249,8 @@ impl SwarmHandle {
         self.remove_if(peer, |entry| entry.is_visited);
     }
 
-    /// `is_visit` makes the entry temporary, but a visit never replaces a permanent entry.
+    /// Sets the peer's addresses in the address book. `is_visit` makes the entry temporary, but a
+    /// visit never replaces a permanent entry.
     fn set_addresses(&self, peer: PeerId, addrs: Vec<Multiaddr>, is_visit: bool) {
         if peer == self.shared.local || addrs.is_empty() {
             return;
@@ -371,6 +372,7 @@ impl SwarmHandle {
         }
     }
 
+    /// Checks a request's size, passes it to the swarm's task, and waits for the response.
     /// `timeout` includes the wait for room in the command queue.
     async fn send_request(
         &self,

@@ -55,7 +55,7 @@ impl Behaviour {
         Self { parts: Arc::new(parts) }
     }
 
-    /// All connections to one peer share its outbox.
+    /// Creates the handler for a new connection. All connections to one peer share its outbox.
     fn handler(&self, connection: ConnectionId, peer: PeerId) -> Handler {
         Handler::new(Arc::clone(&self.parts), connection, peer, self.parts.shared.outbox(peer))
     }

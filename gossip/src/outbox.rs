@@ -126,7 +126,8 @@ impl Writer<'_> {
         Poll::Pending
     }
 
-    /// Drops all messages if this is the newest stream, and returns their number.
+    /// Drops all messages if this is the newest stream, and returns their number. This is called
+    /// when a stream has failed, because the backlog is then stale.
     pub(crate) fn clear(self) -> u64 {
         self.outbox.state().drop_while(|state| self.is_newest(state))
     }

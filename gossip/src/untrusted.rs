@@ -1,7 +1,8 @@
 //! Entry points for testing with untrusted input.
 //!
-//! The fuzz targets (`node/tests/fuzz`) run the connections' real decoders over a stream in memory. The
-//! test attacker in `gossip/hostile` uses the real handshake on connections that it manages itself.
+//! The fuzz targets (`node/tests/fuzz`) run the connections' real decoders over a stream in memory.
+//! The test attacker in `gossip/hostile` uses the real handshake on connections that it manages
+//! itself.
 
 use std::{
     io::{self, Cursor, Read as _},

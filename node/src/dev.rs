@@ -217,7 +217,8 @@ impl DevCommand {
         ended
     }
 
-    /// `started` is when the command began, for reporting the startup time.
+    /// Creates or resumes the network, waits until it is ready, starts the prover, and prints the
+    /// endpoints. `started` is when the command began, for reporting the startup time.
     async fn serve(
         self,
         layered: &Layered<DevSettings>,

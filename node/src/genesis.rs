@@ -47,7 +47,8 @@ enum Action {
     ///
     /// The same files give the same genesis hash on every machine, so each operator should build it
     /// and compare. Each operator gets the same seats in all shards, unless the description asks
-    /// for mixed committees. The output says how few of them could stop the network or create money.
+    /// for mixed committees. The output says how few of them could stop the network or create
+    /// money.
     Build(build::BuildCommand),
     /// Export the store of a stopped node, so that a new genesis can continue its network.
     ///

@@ -35,8 +35,8 @@ impl ObjectCommand {
     }
 }
 
-/// The connection and the signing key are set up lazily, because some subcommands work offline and
-/// loading a key can prompt for a passphrase.
+/// Dispatches a subcommand. The connection and the signing key are set up lazily, because some
+/// subcommands work offline and loading a key can prompt for a passphrase.
 fn run(command: ObjectCommand) -> Result<Report, Failure> {
     let ObjectCommand { common: Common { mut choice, rpc, json }, shard, action } = command;
     if matches!(action, Action::Dev(_)) {

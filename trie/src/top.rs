@@ -1,6 +1,6 @@
 //! Builds the top levels of the trie and computes its root, after every batch of updates.
 //!
-//! Its few nodes join the roots of the [partitions](crate::partition::Partition).
+//! The few nodes of these levels join the roots of the [partitions](crate::partition::Partition).
 //!
 //! A node's hash includes its depth. If a partition's neighbours are empty, path compression moves
 //! the partition's topmost node up to a higher position. That node must then be hashed again for

@@ -197,7 +197,8 @@ impl<P: SWCurveConfig> FixedBase<P> {
             .collect()
     }
 
-    /// Every scalar gets its own bucket, to which one point of the table is added for each digit.
+    /// Multiplies the generator by each scalar. Every scalar gets its own bucket, to which one
+    /// point of the table is added for each digit.
     fn multiples_on_one_thread(&self, scalars: &[Fr]) -> Vec<Affine<P>> {
         let mut buckets = Buckets::new(scalars.len());
         let Scalars { ones, minus_ones, others, digits, .. } =

@@ -79,9 +79,10 @@ fn words(key: &VerifyingKey<Bn254>) -> Result<Vec<Word>, KeyError> {
     Shape::whole().key(key).ok_or(KeyError::Identity("a point made of IC0 and IC1"))
 }
 
-/// Returns the hints for the template `Proof`. `proof` is a proof with its public input, or `None`
-/// if the circuit is to skip the verification. Returns `None` if the proof does not verify under
-/// `key`.
+/// Computes the hints with which the template `Proof` (`circuits/lib/proof.circom`) verifies
+/// `proof`, given with its public input. Pass no proof if the circuit is to skip the verification.
+///
+/// Returns `None` if the circuits cannot use `key`, or if the proof does not verify under it.
 pub(crate) fn hints(
     key: &VerifyingKey<Bn254>,
     proof: Option<(Proof<Bn254>, Field)>,

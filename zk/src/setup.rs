@@ -73,7 +73,8 @@ struct AtPoint {
 }
 
 impl AtPoint {
-    /// `lagrange` holds the values of the domain's Lagrange polynomials at t.
+    /// Evaluates the signals' polynomials at t. `lagrange` holds the values of the domain's
+    /// Lagrange polynomials at t.
     #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
     fn new(r1cs: &R1cs, lagrange: &[Fr]) -> AtPoint {
         let [mut a, b, c] = r1cs.forms().map(|form| {

@@ -76,7 +76,8 @@ fn tagged<P: AffineRepr<ScalarField = Fr, BaseField: ark_ff::Field<BasePrimeFiel
     secret
 }
 
-/// In G2, where a coordinate has two components, only the first is examined.
+/// Returns whether the point's x coordinate ends in the zero bits of the tag. In G2, where a
+/// coordinate has two components, only the first is examined.
 fn has_tag<P: AffineRepr<BaseField: ark_ff::Field<BasePrimeField = Fq>>>(point: &P) -> bool {
     let first = point.x().and_then(|x| x.to_base_prime_field_elements().next());
     first.is_some_and(|x| {

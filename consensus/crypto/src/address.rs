@@ -221,6 +221,8 @@ impl ShardAddress {
     /// Returns the number of words of `level` trits, which is 3^level. A level above 9 counts as 9.
     #[must_use]
     pub const fn count(level: u8) -> u32 {
+        // Constants are used instead of `pow`, which would be one more operation that could
+        // overflow.
         match level {
             0 => 1,
             1 => 3,

@@ -165,6 +165,8 @@ struct Prepared {
 }
 
 impl Prepared {
+    /// Returns `None` if `key` is not a curve point or has small order, because no signature is
+    /// valid under such a key.
     fn new(key: &JubPublicKey) -> Option<Prepared> {
         let key = unpack(&key.0)?;
         let eight = key.into_group().double().double().double();

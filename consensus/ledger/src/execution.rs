@@ -35,7 +35,7 @@ pub(crate) struct Execution {
 }
 
 impl Execution {
-    /// `supply` is the shard's supply at the previous cut.
+    /// Prepares the execution of a cut. `supply` is the shard's supply at the previous cut.
     pub(crate) fn new(
         epoch: Epoch,
         plan: Plan,

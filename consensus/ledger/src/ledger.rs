@@ -423,7 +423,8 @@ impl Ledger for ShardLedger {
         self.live.prefetch(addresses);
     }
 
-    /// A payer from another shard has no funds here.
+    /// Debits the payer of a certified payment in the live state. A payer from another shard has no
+    /// funds here.
     fn apply(&mut self, payment: Known<'_>) -> Result<(), ApplyError> {
         if !self.shard.contains(&payment.slot.payer) {
             return Err(ApplyError::Unfunded { balance: Amount::ZERO });
@@ -441,8 +442,8 @@ impl Ledger for ShardLedger {
         self.accounts.get(payer).map_or(Seq(0), |account| account.next_seq)
     }
 
-    /// The plan is cached, because the same value is checked several times and then usually
-    /// executed.
+    /// Checks the cut by computing its plan: the changes that it would make. The plan is cached,
+    /// because the same value is checked several times and then usually executed.
     fn check_cut(
         &self,
         value: &CutValue,
@@ -459,6 +460,7 @@ impl Ledger for ShardLedger {
         Ok(())
     }
 
+    /// Plans a decided cut and starts its execution, in slices of `slice` accounts and payments.
     /// The caller must first fetch all parcels that `value` consumes. If `credits` lacks any, the
     /// result is [`CutError::ForeignCredit`].
     ///

@@ -116,9 +116,11 @@ impl Base<'_> {
     /// have sent in the cut's log entries, and `gas_fees` is the price of those entries' gas.
     ///
     /// Neither `sent` nor `gas_fees` can make a cut invalid, because objects spend only money that
-    /// earlier cuts have credited to them. Refusing a message for lack of room cannot make a cut
-    /// invalid either. The refund takes back only the money that the same cut has just credited,
-    /// and no payment of that cut may depend on it.
+    /// earlier cuts have credited to them.
+    ///
+    /// If too many messages wait for an object, the cut refuses a further one and refunds its
+    /// money. That cannot overdraw the object, which loses only what the same cut has credited to
+    /// it. No payment of that cut may depend on the refund ([`check_without_refunds`]).
     pub(crate) fn plan(
         &self,
         value: &CutValue,
@@ -259,9 +261,10 @@ impl Base<'_> {
 
 /// Checks that no account would be overdrawn without the refunds in `refused`.
 ///
-/// One more message can make room for a later one, by crowding out others. So a payment that a
-/// refund funds could be valid in one report and overdraw its payer in the union, or be valid when
-/// the cut is checked and not when it is executed together with the objects' own messages.
+/// A message is refunded if it finds no room, and that depends on the cut's other messages: one
+/// more can even make room for it, by crowding out others. So a payment that a refund funds could
+/// be valid in one report and overdraw its payer in the union of the reports, or be valid when the
+/// cut is checked and not when it is executed together with the objects' own messages.
 fn check_without_refunds(
     accounts: &[(Address, Account)],
     refused: &[Credit],

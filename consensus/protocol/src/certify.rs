@@ -6,9 +6,9 @@
 //!
 //! - A voter *locks* the [`Slot`] of each payment that it accepts, and accepts no other payment
 //!   there.
-//! - A cut *passes* a slot when it moves the payer's next seq beyond it, either with a payment or
-//!   by declaring the slot void. Until then the slot is *open*. It is *frozen* while a cut is
-//!   deciding between two payments there.
+//! - A cut passes a slot when it moves the payer's next seq beyond it, either with a payment or by
+//!   declaring the slot void. Until then the slot is *open*. It is *frozen* while a cut is deciding
+//!   between two payments there.
 //! - A batch is *live* while it is in memory. The *window* is the bounded set of live batches,
 //!   through which a replica votes and applies payments.
 //!

@@ -12,7 +12,7 @@
 //! credits and log entries by their digests, so a replica may have to fetch that data.
 //!
 //! A cut can announce a [`Reconfiguration`], which takes effect after the following cut. With new
-//! keys, that following cut is the committee's last, and is called its *closing* cut.
+//! keys, that following cut is the committee's last, its closing cut.
 
 pub(crate) mod agree;
 pub(crate) mod close;

@@ -124,7 +124,8 @@ impl Fetcher {
         self.hints.remove(batch);
     }
 
-    /// A new request without a claimant goes to the latest sender first.
+    /// Records that `replica` has just sent us a message. A new request without a claimant goes to
+    /// the latest sender first.
     pub(crate) fn note_sender(&mut self, replica: ReplicaIndex) {
         self.last_sender = Some(replica);
     }

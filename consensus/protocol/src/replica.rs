@@ -228,7 +228,8 @@ impl<L: Ledger> Replica<L> {
         }
     }
 
-    /// This must run at the beginning of a step, because it reads what earlier steps have written.
+    /// Switches to the next committee if the old one's last header is certified. This must run at
+    /// the beginning of a step, because it reads what earlier steps have written.
     fn change_committee(&mut self, now: u64, reader: &dyn Reader, effects: &mut Effects) {
         let (parts, mut cx) = self.split(now, reader, effects);
         let Some(succession) = parts.hand_over(&mut cx) else { return };

@@ -191,7 +191,7 @@ pub fn received_key(payee: &Address, epoch: Epoch, number: u64) -> Vec<u8> {
     history_key(payee, epoch, 1, number)
 }
 
-/// `side` is 0 for the payer and 1 for the payee.
+/// Returns the key of a row in an account's history. `side` is 0 for the payer and 1 for the payee.
 fn history_key(address: &Address, epoch: Epoch, side: u8, number: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(49);
     key.extend(address.0);

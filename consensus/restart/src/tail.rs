@@ -79,7 +79,7 @@ impl Sources<'_> {
         payments
     }
 
-    /// Returns the entries that continue the base state's log and are *fixed*, which means that no
+    /// Returns the entries that continue the base state's log and are fixed, which means that no
     /// other entry can have become final in their place. All final entries are fixed. The list ends
     /// before any entry that depends on a cut after the base state.
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {

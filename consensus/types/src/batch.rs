@@ -87,7 +87,7 @@ pub fn root(leaves: &[Digest]) -> Digest {
     level.first().copied().unwrap_or(Digest::ZERO)
 }
 
-/// An unpaired node is its own parent.
+/// Returns the parent of two neighbouring nodes. An unpaired node is its own parent.
 fn parent(pair: &[Digest]) -> Digest {
     match pair {
         [left, right] => node(left, right),

@@ -26,8 +26,8 @@ pub struct Currency {
 }
 
 impl Currency {
-    /// A name may have only letters, so that it cannot be mistaken for part of the amount that is
-    /// printed before it.
+    /// Validates a name and its decimals. A name may have only letters, so that it cannot be
+    /// mistaken for part of the amount that is printed before it.
     fn new(letters: &[u8], decimals: u8) -> Option<Currency> {
         let mut name = [0; NAME_MAX];
         name.get_mut(..letters.len())?.copy_from_slice(letters);

@@ -197,7 +197,8 @@ fn write_predecessor<W: io::Write>(
     predecessor.as_ref().map_or(Ok(()), |predecessor| (4u8, predecessor).serialize(writer))
 }
 
-/// Returns `None` at the end of the file.
+/// Reads the tag byte that announces the next optional part of a genesis file. Returns `None` at
+/// the end of the file.
 fn next_tag(reader: &mut impl io::Read) -> io::Result<Option<u8>> {
     let mut tag = [0];
     reader.read(&mut tag).map(|count| tag.first().copied().filter(|_| count == 1))

@@ -144,7 +144,8 @@ pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
     patch
 }
 
-/// Collisions are harmless, because `between` compares the bytes of each match.
+/// Hashes a block to 24 bits for the table in `between`. Collisions are harmless, because `between`
+/// compares the bytes of each match.
 fn hash(block: [u8; BLOCK]) -> usize {
     usize::try_from(
         u64::from_le_bytes(block).wrapping_mul(0x9e37_79b9_7f4a_7c15).swap_bytes() & 0xff_ffff,

@@ -32,7 +32,7 @@ pub struct AppliedPart {
     pub replica: ReplicaIndex,
     /// The payments of the batch that the signer has applied.
     pub bits: Bitmap,
-    /// The signer's [open epoch](crate::Applied::open_epoch) at the time of signing.
+    /// The signer's [open epoch](crate::vote::Applied::open_epoch) at the time of signing.
     pub open_epoch: Epoch,
     /// The signature of the applied record.
     pub signature: Signature,

@@ -4,8 +4,8 @@
 //! A *holder* is a user's key or an object that has storage or gas. Its *quota* is the storage that
 //! it may use, counted in [units](crate::limits::UNIT_BYTES).
 //!
-//! A *family* is a set of addresses that share their first nine trits. A network has at most nine
-//! levels, so a family is always within one shard.
+//! A network has at most nine levels, so a [family](Address::family) of addresses is always within
+//! one shard.
 
 use crate::crypto::Cache;
 use crate::{Address, Digest, Domain, ShardAddress, hash};

@@ -127,7 +127,8 @@ const COMMITTEE_KEYS: usize = 1024;
 static KEYS: LazyLock<KeyCache> = LazyLock::new(|| KeyCache::new(65_536));
 
 impl Default for CachedChecker {
-    /// Each committee member whose header signature the checker verifies adds 4 KiB.
+    /// Creates a checker, which grows by 4 KiB for each committee member whose header signature it
+    /// verifies.
     fn default() -> Self {
         CachedChecker { committees: JubKeyCache::new(COMMITTEE_KEYS) }
     }

@@ -160,7 +160,9 @@ impl Driver {
         }
     }
 
-    /// `is_other` is set if the event comes from the protocol for non-members.
+    /// Dispatches an event of a request-response protocol: an incoming request, or the response to
+    /// or failure of a request of ours. `is_other` is set if the event comes from the protocol for
+    /// non-members.
     fn on_exchange(
         &mut self,
         swarm: &Swarm<Behaviour>,
@@ -200,7 +202,8 @@ impl Driver {
         }
     }
 
-    /// Dropping `channel` tells the peer that the request was refused.
+    /// Passes a member's request to the application, if the inbox has room for it. Dropping
+    /// `channel` tells the peer that the request was refused.
     fn on_request(&mut self, from: PeerId, body: Bytes, channel: ResponseChannel<Bytes>) {
         // If the application has dropped all its handles to the swarm, nobody is left to reply.
         let Some(answers) = self.reply_to.upgrade() else {

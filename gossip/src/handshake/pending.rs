@@ -49,7 +49,8 @@ impl Pending {
     }
 
     /// Registers a handshake from `ip`, which is in the address book if `is_known` is set. The
-    /// handshake counts until the returned receiver is dropped, and must end when that completes.
+    /// handshake counts towards the limits until the returned receiver is dropped. If the receiver
+    /// completes, the handshake has been displaced, and the caller must end it.
     ///
     /// Returns `None` if it would only displace another handshake from the same address.
     fn enter(
@@ -105,7 +106,8 @@ impl<O> LimitedHandshakes<O> {
     }
 }
 
-/// Runs `handshake` until it is displaced. Without a receiver, its socket is closed at once.
+/// Runs `handshake`, but fails as soon as `displaced` completes. If `displaced` is `None`, the
+/// handshake was refused, and its socket is closed at once.
 fn until_displaced<O: Send + 'static>(
     handshake: BoxFuture<'static, io::Result<O>>,
     displaced: Option<oneshot::Receiver<Infallible>>,

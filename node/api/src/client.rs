@@ -293,8 +293,9 @@ impl Client {
         }
     }
 
-    /// The time limit is the request's `timeout_ms`, which is how long the server may wait before
-    /// it answers, plus `TIMEOUT_MARGIN`.
+    /// Sends one JSON-RPC request and returns its result. The time limit is the request's
+    /// `timeout_ms`, which is how long the server may wait before it answers, plus
+    /// `TIMEOUT_MARGIN`.
     fn send(
         &self,
         method: &'static str,

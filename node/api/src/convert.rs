@@ -73,8 +73,8 @@ pub fn hand_overs(reply: &crate::schema::HandOvers) -> Result<Vec<HandOver>, Dec
         .collect()
 }
 
-/// Checks the payment's network, request id, amount, payee and memo, in this order, without reading state or
-/// verifying the signature. `payer` is the payer's address.
+/// Checks the payment's network, request id, amount, payee and memo, in this order, without reading
+/// state or verifying the signature. `payer` is the payer's address.
 ///
 /// # Errors
 /// `wrong_network` or `invalid_terms`.

@@ -2,7 +2,8 @@
 //!
 //! Each error has a JSON-RPC code, a human-readable message, and three machine-readable fields.
 //! `data.kind` is a name that never changes its meaning. `data.retryable` tells the client whether
-//! the same request can succeed later, and `data.final` whether a payment can never happen. The comments on the error kinds are published in the book's reference.
+//! the same request can succeed later, and `data.final` whether a payment can never happen. The
+//! comments on the error kinds are published in the book's reference.
 //!
 //! An error uses the code that JSON-RPC 2.0 defines for it, if there is such a code. All other
 //! codes come from EIP-1474: −32000 invalid input, −32001 not found, −32002 unavailable, −32003
@@ -350,8 +351,8 @@ impl Serialize for RpcError {
 }
 
 impl<'de> Deserialize<'de> for RpcError {
-    /// A kind that this release does not know becomes `internal`, with its name in `details.kind`.
-    /// The message and `retryable` are kept.
+    /// Decodes an error. A kind that this release does not know becomes `internal`, with its name
+    /// in `details.kind`. The message and `retryable` are kept.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let wire = Wire::deserialize(deserializer)?;
         let data = wire

@@ -234,7 +234,7 @@ fn write(
     Ok(())
 }
 
-/// A map is encoded as a list of (key, value) tuples.
+/// Returns the type of a map's entries. A map is encoded as a list of (key, value) tuples.
 fn entry_type(key: &Type, value: &Type) -> Type {
     Type::Tuple { tuple: vec![key.clone(), value.clone()] }
 }
@@ -405,7 +405,8 @@ fn to_f32(number: f64) -> f32 {
 const NOT_FINITE: [(&str, f64); 3] =
     [("Infinity", f64::INFINITY), ("-Infinity", f64::NEG_INFINITY), ("NaN", f64::NAN)];
 
-/// Digits that overflow to infinity are refused.
+/// Parses a float from digits, or from one of the names in `NOT_FINITE`. Digits that overflow to
+/// infinity are refused.
 fn parse_float(text: &str) -> Option<f64> {
     let named = NOT_FINITE.iter().find(|(name, _)| *name == text).map(|(_, number)| *number);
     named.or_else(|| text.parse().ok().filter(|number: &f64| number.is_finite()))
@@ -466,8 +467,8 @@ fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
     }
 }
 
-/// Missing fields at the end become null, because a value that was stored before a field was added
-/// has fewer items.
+/// Converts the fields of a record or variant to JSON. Missing fields at the end become null,
+/// because a value that was stored before a field was added has fewer items.
 fn fields_to_json(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Value>> {
     let missing = std::iter::repeat_n(Some(Value::Null), fields.len().checked_sub(items.len())?);
     fields
@@ -482,7 +483,8 @@ fn by_name(fields: &[Named], values: Vec<Value>) -> Value {
     fields.iter().map(|field| field.name.clone()).zip(values).collect::<Map<_, _>>().into()
 }
 
-/// A 128-bit integer arrives as 16 big-endian bytes if CBOR's 64 bits cannot hold it.
+/// Converts a CBOR value of the plain type `of` to JSON, or returns `None` if it cannot be
+/// converted. A 128-bit integer arrives as 16 big-endian bytes if CBOR's 64 bits cannot hold it.
 fn plain_to_json(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
     Some(match (of, value) {
         (Plain::Unit, Cbor::Null) => Value::Null,

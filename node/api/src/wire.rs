@@ -26,7 +26,7 @@ impl<T: fmt::Display> Serialize for Decimal<T> {
 }
 
 impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
-    /// Signs and leading zeros are refused, so each number has one form.
+    /// Parses a decimal string. Signs and leading zeros are refused, so each number has one form.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let plain = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());

@@ -228,8 +228,8 @@ pub mod crash {
         COUNTDOWN.set(steps);
     }
 
-    /// Returns an error if a test's countdown has run out, so that the caller abandons its write as
-    /// if the process had crashed.
+    /// Marks the crash point `at`. Returns an error if a test's countdown has run out, so that the
+    /// caller abandons its write as if the process had crashed.
     pub(super) fn step(at: Step) -> io::Result<()> {
         match COUNTDOWN.get() {
             Some(0) => Err(io::Error::other(format!("crash at {at:?}"))),

@@ -62,7 +62,8 @@ pub fn program() -> io::Result<PathBuf> {
     replaced.map_or_else(|| running.canonicalize(), |name| Ok(PathBuf::from(name)))
 }
 
-/// Falls back to `/usr`, the Debian package's prefix, if the program's path is unknown.
+/// Returns the installation's prefix. Falls back to `/usr`, the Debian package's prefix, if the
+/// program's path is unknown.
 fn prefix() -> PathBuf {
     program().unwrap_or_default().ancestors().nth(2).unwrap_or(Path::new("/usr")).to_owned()
 }

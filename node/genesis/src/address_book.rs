@@ -22,7 +22,7 @@ use std::{fmt, io};
 
 const VERSION: u32 = 1;
 
-/// An entry takes about 200 bytes.
+/// The maximum size of an address book, in bytes. An entry takes about 200 bytes.
 const BYTES_MAX: usize = 256 << 20;
 
 /// A replica's address for peers, in the human-readable form `MACHINE:PORT`. The replica serves
@@ -261,7 +261,8 @@ impl AddressBook {
         AddressBook::parse(&parsed).map_err(malformed)
     }
 
-    /// No replica and no peer id may appear twice.
+    /// Validates the file's fields and converts them into an address book. No replica and no peer
+    /// id may appear twice.
     fn parse(file: &File) -> Result<AddressBook, String> {
         let genesis_hash =
             Digest::from_hex(&file.genesis_hash).ok_or("genesis_hash is not 64 hex digits")?;

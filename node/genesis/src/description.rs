@@ -251,8 +251,9 @@ impl File {
         })
     }
 
-    /// A new network needs at least one balance. A restart needs none, because it inherits the old
-    /// network's balances.
+    /// Collects the initial balances from `[accounts]` and `[faucet]`, and rejects duplicates and
+    /// zero balances. A new network needs at least one balance. A restart needs none, because it
+    /// inherits the old network's balances.
     fn balances(&self, kind: NetworkKind) -> Result<BTreeMap<Address, Amount>, String> {
         if self.restart.is_none()
             && self.faucet.as_ref().is_some_and(|faucet| faucet.balance.is_none())

@@ -173,7 +173,8 @@ fn deal_seats(
         .ok_or(FoundingError::TooFew { replicas, each })
 }
 
-/// `supply` is the sum of all balances, from which default prices are derived.
+/// Copies the description's remaining settings into a genesis that so far has only committees and
+/// balances. `supply` is the sum of all balances, from which default prices are derived.
 fn with_settings(genesis: Genesis, description: &Description, supply: Amount) -> Genesis {
     // `false` means that this is no development network. If there are prices, `with_limits` also
     // adds fee accounts whose keys nobody has. They stay unless the description names others.

@@ -217,8 +217,8 @@ impl LightKey {
         smt_verify::verify_under_within(&self.top, self.hash.as_bytes(), file, &genesis.0, max_gap)
     }
 
-    /// `hashes` holds the hashes of the `Step` key and of the `Join` key. The second is zero if
-    /// there is no `Join` key.
+    /// Builds a `LightKey` from keys whose trust is already known. `hashes` holds the hashes of the
+    /// `Step` key and of the `Join` key. The second is zero if there is no `Join` key.
     fn new(
         bytes: VerifyingKeys,
         hashes: [Field; 2],
@@ -319,8 +319,8 @@ struct Circuits {
 }
 
 impl Circuits {
-    /// All committees must have the same size, because a `Step` circuit is built for one committee
-    /// size.
+    /// Selects the circuits for a genesis. All committees must have the same size, because a `Step`
+    /// circuit is built for one committee size.
     fn of(genesis: &Genesis) -> Result<Circuits, NetworkKeyError> {
         let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
         if genesis.committees.iter().any(|committee| committee.len() != replicas) {
@@ -345,8 +345,9 @@ impl Circuits {
         LightKey::new(bytes, [step.ok()?, join.ok()?], Trust::Everybody).ok()
     }
 
-    /// The `Join` key must be present if and only if the proof of the whole network is a `Join`
-    /// proof, because light clients use the `Join` key whenever the genesis has one.
+    /// Validates keys that are not built in. The `Join` key must be present if and only if the
+    /// proof of the whole network is a `Join` proof, because light clients use the `Join` key
+    /// whenever the genesis has one.
     fn own(self, bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
         let shards_of_step = ShardAddress::count(self.tiling.span());
         match (self.tiling.has_joins(), bytes.join.is_some()) {
@@ -357,8 +358,10 @@ impl Circuits {
     }
 }
 
-/// Refuses a key that was made from publicly known secrets. A key that one person has made is
-/// recognised by a tag that `smt-node zk setup` leaves in its curve points.
+/// Validates one circuit's verifying key, and returns its hash and whom a verifier has to trust.
+///
+/// Refuses a key that was made from the public secrets of development networks. A key that one
+/// person has made is recognised by a tag that `smt-node zk setup` leaves in its curve points.
 fn hash_and_trust(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(Field, Trust), NetworkKeyError> {
     VerifyingKey::read(bytes)?;
     let points = ark_groth16::VerifyingKey::<Bn254>::deserialize_compressed(bytes.as_slice());

@@ -27,7 +27,7 @@ const VERSION: u32 = 1;
 /// network.
 pub const SEATS_MAX: usize = smt_types::genesis::MAX_SEATS;
 
-/// A replica takes less than 1 KiB.
+/// The maximum size of an operator file, in bytes. A replica takes less than 1 KiB.
 const BYTES_MAX: usize = SEATS_MAX << 10;
 
 /// A replica that an operator offers to run.

@@ -122,7 +122,7 @@ pub struct DevAccount {
     pub shard: ShardAddress,
 }
 
-/// Returns the *development key* called `name` in a network of 3^`level` shards.
+/// Returns the key of the development account called `name` in a network of 3^`level` shards.
 ///
 /// The names are `dev0` to `dev9`, or one for each shard if there are more shards. The keys take
 /// turns in the shards, and depend on nothing but the level. So a wallet derives them from the

@@ -78,7 +78,7 @@ struct Check {
 }
 
 impl Check {
-    /// The exit code is 1 if any step has found a fault.
+    /// Checks the store and prints the findings. The exit code is 1 if any step has found a fault.
     fn run(&self) -> anyhow::Result<ExitCode> {
         let Check { state, genesis, json } = self;
         let findings = check(state, genesis)?;

@@ -112,7 +112,8 @@ fn connected(peers: &Peers) -> usize {
     peers.peers.iter().filter(|peer| peer.connected).count()
 }
 
-/// An optional argument is `None` if the node did not answer the corresponding call.
+/// Formats the text output of `smt-node status`. An optional argument is `None` if the node did not
+/// answer the corresponding call.
 fn describe(
     info: &NodeInfo,
     peers: &Peers,

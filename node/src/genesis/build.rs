@@ -35,8 +35,8 @@ pub(super) struct BuildCommand {
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     pub(super) genesis_hash: Option<Digest>,
     /// Continue an old network from these exports, or from directories that hold them. You may
-    /// include receipts and archives, to recover payments that no store has. The description needs a table
-    /// `[restart]`. The start states and the report restart.json are also written to --out
+    /// include receipts and archives, to recover payments that no store has. The description needs
+    /// a table `[restart]`. The start states and the report restart.json are also written to --out
     #[arg(long, value_name = "PATH", num_args = 1..)]
     pub(super) from: Vec<PathBuf>,
 }

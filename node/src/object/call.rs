@@ -35,7 +35,7 @@ use std::time::{Duration, Instant};
 /// How long a call may take before the command tells the user that it is waiting.
 const WAIT_NOTICE_DELAY: Duration = Duration::from_secs(2);
 
-/// `key` loads the signing key, and is called only for a mutator.
+/// Runs `object call`. `key` loads the signing key, and is called only for a mutator.
 pub(super) fn run(
     session: &Session,
     flags: &Call,

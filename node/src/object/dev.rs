@@ -159,7 +159,7 @@ fn prepare_upgrade(
     )
 }
 
-/// `is_own` tells whether this command has started the network.
+/// Builds the web site for the object. `is_own` tells whether this command has started the network.
 ///
 /// The workbench is given the genesis hash to verify answers against, unless the only source of
 /// that hash is the endpoint itself.

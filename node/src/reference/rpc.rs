@@ -273,6 +273,7 @@ fn worked_example() -> Placeholders {
     .into()
 }
 
+/// Renders one method's section, with its parameters, reply, errors and an example call.
 /// `described` is the method's entry in the OpenRPC document.
 fn method_section(method: &MethodSpec, described: &Value, types: &Value) -> String {
     let mut text = format!("## `{}`\n\n{}\n\n", method.name, method.summary);

@@ -1,6 +1,6 @@
 //! A proof is submitted once, reaches every replica, proves accounts, and survives a restart.
-//! Proofs are made from the development keys' secrets. `node/daemon/proofs` tests the rules for networks
-//! that need `Join`s.
+//! Proofs are made from the development keys' secrets. `node/daemon/proofs` tests the rules for
+//! networks that need `Join`s.
 
 use crate::support::join::{Home, Network, Running, SEED};
 use crate::support::net::{

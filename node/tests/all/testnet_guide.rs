@@ -4,9 +4,9 @@
 //! `who$ command` is a command of that founder, or of `each`, and `$ command` one of the stranger.
 //! A block of `toml` is the coordinator's file.
 //!
-//! A real key for proofs and a real proof take minutes. So in place of `zk setup` most tests write a
-//! key whose secrets they know, and make the proof with them. The nodes and the light client verify
-//! it like any other.
+//! A real key for proofs and a real proof take minutes. So in place of `zk setup` most tests write
+//! a key whose secrets they know, and make the proof with them. The nodes and the light client
+//! verify it like any other.
 
 use crate::network_watches::metric;
 use crate::support::net::{self, Endpoint, LONG, PROGRAM, eventually, node, reserve_ports, turn};

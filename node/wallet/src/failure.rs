@@ -54,8 +54,8 @@ impl From<KeystoreError> for Failure {
 }
 
 impl IntoFailure for Error {
-    /// If `refused` is set, an object's program has refused the call and has chosen the error's
-    /// kind and message.
+    /// Converts the error of a request to a node. If `refused` is set, an object's program has
+    /// refused the call and has chosen the error's kind and message.
     fn into_failure(self) -> Failure {
         if self.refused {
             // `foreign` escapes the untrusted message before it is printed as text.

@@ -114,7 +114,7 @@ fn stored(wallet_dir: &Path) -> impl Iterator<Item = Result<(RequestId, Record),
     })
 }
 
-/// Returns `None` if another command has just closed the id.
+/// Reads an open id's file. Returns `None` if another command has just closed the id.
 fn read(path: &Path) -> Result<Option<Record>, Failure> {
     let bytes = match durable::read(path, FILE_BYTES_MAX) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),

@@ -467,7 +467,8 @@ fn read(path: &Path) -> Result<(Sealed, Address), KeystoreError> {
     parse(path, &bytes)
 }
 
-/// `path` is used only in errors.
+/// Parses the bytes of a key file, and checks its checksum, version, canonical form, algorithms and
+/// cost. `path` is used only in errors.
 fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> {
     let text = smt_base::text::decode(bytes).map_err(|error| damaged(path, error))?;
     let value: serde_json::Value =

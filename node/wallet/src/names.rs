@@ -33,7 +33,8 @@ const NAMES_MAX: usize = 256;
 /// The maximum number of endpoints of a network. A command may try them all.
 const ENDPOINTS_MAX: usize = 8;
 
-/// Fits the maximum number of names, each with the maximum number of URLs.
+/// The maximum size of the file. It fits the maximum number of names, each with the maximum number
+/// of URLs.
 const FILE_BYTES_MAX: usize = 32 << 20;
 
 /// A network's name: 1 to 64 characters from `a–z 0–9 - _`, starting with a letter or digit.

@@ -156,8 +156,9 @@ pub enum NetworkError {
     },
 }
 
-/// Forgetting a network also forgets its receipts, so we suggest it only for a development network.
-/// For any other network, one endpoint's claim is not enough reason to give up those records.
+/// Returns the advice for [`NetworkError::OtherGenesis`]. Forgetting a network also forgets its
+/// receipts, so we suggest it only for a development network. For any other network, one endpoint's
+/// claim is not enough reason to give up those records.
 fn advice(network: NetworkId, is_development: bool) -> String {
     if is_development {
         format!(
@@ -300,8 +301,8 @@ impl Network {
         Ok(away)
     }
 
-    /// Checks the stored genesis against the file digest in the pin, which is cheaper than
-    /// recomputing the genesis hash.
+    /// Loads a pinned network from its directory. Checks the stored genesis against the file digest
+    /// in the pin, which is cheaper than recomputing the genesis hash.
     fn load(dir: &Path) -> Result<Network, NetworkError> {
         let Some(pin) = Pin::read(dir)? else {
             return Err(NetworkError::Unknown(format!("the network of {}", dir.display())));

@@ -32,7 +32,8 @@ pub struct Client {
     pub yes: bool,
 }
 
-/// `session` connects to a node, and is called only if the source is an object.
+/// Runs `object client` for a program's folder or for an existing object. `session` connects to a
+/// node, and is called only if the source is an object.
 pub fn run(
     client: &Client,
     session: impl Fn() -> Result<Session, Failure>,
@@ -171,8 +172,8 @@ fn has_package(out: &Path, language: Language) -> bool {
     found.unwrap_or(false)
 }
 
-/// Returns `None` if the search for the package should continue in the parent folder, as Node's own
-/// search does.
+/// Checks whether the npm project in `folder` has the package. Returns `None` if the search for the
+/// package should continue in the parent folder, as Node's own search does.
 fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
     let manifest = fs::read(folder.join("package.json"))
         .ok()
@@ -187,7 +188,8 @@ fn npm_has(folder: &Path, copy: &Path) -> Option<bool> {
     }
 }
 
-/// Returns `None` if `folder` has no manifest, so that the nearest one decides.
+/// Checks whether the `Cargo.toml` in `folder` depends on the package. Returns `None` if `folder`
+/// has no manifest, so that the nearest one decides.
 fn cargo_has(folder: &Path, copy: &Path) -> Option<bool> {
     let manifest = read_toml(&folder.join("Cargo.toml"))?;
     let wanted = ["dependencies", "dev-dependencies"]

@@ -42,7 +42,8 @@ enum Content {
 }
 
 impl DecodedKey {
-    /// If `key` matches no field of the program, the raw key serves as the name.
+    /// Decodes an entry's key. If `key` matches no field of the program, the raw key serves as the
+    /// name.
     pub fn of(key: &[u8], description: &Description, hrp: Hrp) -> DecodedKey {
         let known =
             description.state.iter().find_map(|field| DecodedKey::in_field(field, key, hrp));

@@ -3,9 +3,6 @@
 //!
 //! On a network with prices, an object needs [`Supplies`]. `buy_missing` first buys them for the
 //! signer's key, and `Supplies::transfer_to` then moves them to the object.
-//!
-//! The parameter `ask` is a pair of an optional question that the user must confirm along with the
-//! price, and the flag `--yes`, which skips the confirmation.
 
 use super::build::compile_program;
 use super::gas;
@@ -47,8 +44,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 const UPGRADE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Publishes a program from its folder or its module. Upgrades `object` to it, or without one
-/// creates an object and passes `arguments` to its `init`.
+/// Publishes a program from its source folder or its compiled module. If `object` is given, it is
+/// upgraded to the program. Otherwise a new object is created, and its `init` gets `arguments`.
 pub fn run(
     session: &Session,
     signer: &Signing,
@@ -93,6 +90,9 @@ pub fn run(
 
 /// Publishes a program for an upgrade, and gives the object any storage and gas that it lacks
 /// according to `preview`, a local trial of the upgrade. Returns the program's hash.
+///
+/// `ask` is `(question, yes)`. The user has to confirm the price and the question, if there is one,
+/// unless `yes` is set.
 pub fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
@@ -221,6 +221,8 @@ pub fn init_arguments(
 /// Creates an object with the storage and gas in `supplies`. It first buys what is missing, and
 /// publishes the program if necessary. An object that has to pay for its program gets extra units
 /// for that.
+///
+/// `ask` is as for [`prepare_upgrade`].
 pub fn deploy(
     session: &Session,
     signer: &Signing,

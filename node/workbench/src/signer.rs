@@ -39,7 +39,8 @@ impl Signer {
         signing_key(keyring, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
     }
 
-    /// Returns whether [`Signer::key`] would have to create the key for objects in the wallet `dir`.
+    /// Returns whether [`Signer::key`] would have to create the key for objects in the wallet
+    /// `dir`.
     pub fn would_create_key(&self, dir: &Path, hrp: Hrp) -> bool {
         self.is_key_for_objects(hrp) && !dir.join(KEY_FILE).exists()
     }

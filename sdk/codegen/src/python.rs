@@ -68,8 +68,9 @@ const ASYNCIO: Flavour = Flavour {
     wait: "await ",
 };
 
-/// The source is the same for the package and for a copy of the library, because Python imports
-/// either as `smt_client`.
+/// Generates the client's source: the imports, the program's types, a blocking class and an asyncio
+/// class. The source is the same for the package and for a copy of the library, because Python
+/// imports either as `smt_client`.
 pub(super) fn write(
     Program { name, text, types, methods, waiting, events, create, presence, .. }: &Program,
 ) -> String {

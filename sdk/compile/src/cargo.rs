@@ -176,7 +176,7 @@ impl Cargo {
 }
 
 impl Run {
-    /// The list is incomplete if the run failed.
+    /// Returns the sources of all units. The list is incomplete if the run failed.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
         self.units.iter().flat_map(|unit| &unit.sources)
     }

@@ -77,7 +77,7 @@ struct Block {
     /// The first gap after each branch that can skip the rest of the block. A stretch may start at
     /// any of them.
     starts: Vec<Gap>,
-    /// After the scan, the block's last stretch ends here.
+    /// The most recent gap. After the scan, the block's last stretch ends here.
     last: Gap,
 }
 

@@ -111,7 +111,8 @@ fn write_array<'a, T: Data + 'a>(items: impl ExactSizeIterator<Item = &'a T>, to
     items.for_each(|item| item.write(to));
 }
 
-/// The length that the input claims is untrusted, so the initial allocation is capped.
+/// Reads a CBOR array. The length that the input claims is untrusted, so the initial allocation is
+/// capped.
 fn read_array<T: Data>(from: &mut Reader) -> Result<Vec<T>, Malformed> {
     let len = from.array()?;
     let mut items = Vec::with_capacity(len.min(from.0.len()).min(RESERVED_ITEMS_MAX));

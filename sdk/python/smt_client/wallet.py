@@ -439,9 +439,13 @@ class AsyncWallet:
         return result
 
     async def _reach(self, payment: Payment, stage: str, deadline: Deadline) -> Payment | SmtError:
-        """Waits for `stage`, and returns the updated payment, a refusal, or the error `paid`.
+        """Waits until a final payment has reached `stage`, and returns the updated payment.
 
         It waits by resubmitting the same bytes, which the node answers once the stage is reached.
+        If that fails, it returns the error `paid`, which says that the payment is final anyway.
+
+        If the payee is an object, any stage after `final` instead waits for the object's reply. A
+        refusal is then returned as an error, and a failed wait raises its cause.
         """
 
         def read(reply: Reply) -> str:

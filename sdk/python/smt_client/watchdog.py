@@ -47,8 +47,11 @@ class Allowance:
 
 
 class Switches:
-    """A connection's allowances. There are two, so that the late answers of a busy shard do not use
-    up the switches that get a client away from a hung replica."""
+    """Limits a connection's *switches*, in which it leaves a late endpoint for another.
+
+    There are two allowances, so that the late answers of a busy shard do not use up the switches
+    that get a client away from a hung replica.
+    """
 
     def __init__(self, endpoints: int) -> None:
         self.has_others = endpoints > 1

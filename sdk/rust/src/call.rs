@@ -294,8 +294,8 @@ fn params(signed: &SignedOperation) -> Value {
     json!({ "operation": hex::encode(signed.to_bytes()) })
 }
 
-/// Returns whether the endpoint has refused to accept a call, and waiting until `deadline` would not
-/// help. It runs a guest's call as a trial first, and marks a failure of that trial as `tried`.
+/// Returns whether the endpoint has refused to accept a call, and waiting until `deadline` would
+/// not help. It runs a guest's call as a trial first, and marks a failure of that trial as `tried`.
 fn is_turned_away(error: &Error, deadline: Instant) -> bool {
     let wait = error.number("retry_after_ms").map_or(RATE_WAIT, Duration::from_millis);
     let is_out_of_time =

@@ -57,8 +57,8 @@ impl Network {
     }
 }
 
-/// A replica signs each header twice: with ed25519, and with the scheme that the circuits verify
-/// (`jub`).
+/// Parses one replica's signatures on a snapshot header. A replica signs each header twice: with
+/// ed25519, and with the scheme that the circuits verify (`jub`).
 fn read_signature(signed: &Value) -> Result<HeaderSignature> {
     Ok(HeaderSignature {
         replica: ReplicaIndex(field(signed, "replica")?),

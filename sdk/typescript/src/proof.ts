@@ -136,7 +136,7 @@ function readState(reader: Reader, { stateRoot }: State) {
   // Skip the roots of the channels' outboxes and cursors.
   reader.take(32 + 32);
   const [history, objects] = [reader.take(32), reader.take(32)];
-  // Skip the log point.
+  // Skip the position and the digest of the last log entry that the state contains.
   reader.take(40);
   need(
     equalBytes(digest("smt 2026-11-20 shard state", reader.since(start)), stateRoot),

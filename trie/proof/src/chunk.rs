@@ -72,7 +72,7 @@ pub struct ChunkEntry {
 pub struct Chunk {
     root_depth: u8,
     levels: Vec<Level>,
-    /// There is at least one entry, and they have passed [`subtree::check`].
+    /// The entries, of which there is at least one. They have passed [`subtree::check`].
     entries: Vec<ChunkEntry>,
 }
 

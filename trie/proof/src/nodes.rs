@@ -83,6 +83,7 @@ impl LeafNode<'_> {
     }
 
     pub(crate) fn value_len(&self) -> u16 {
+        // The conversion cannot fail, because a value has at most `VALUE_BYTES_MAX` bytes.
         u16::try_from(self.value.len()).unwrap_or(u16::MAX)
     }
 }

@@ -383,8 +383,8 @@ fn assert_holds(view: View<'_>, state: &State) {
     assert_eq!(Root { hash, sum }, state.root);
 }
 
-/// Hash and sum of a position from the leaves up; what inner nodes keep of their children must be the
-/// same.
+/// Hash and sum of a position from the leaves up; what inner nodes keep of their children must be
+/// the same.
 fn rehash<N: Nodes>(nodes: &N, at: N::At) -> (Hash, u64) {
     let position = nodes.open(at);
     let sum = match &position {

@@ -145,7 +145,8 @@ struct Scanner<'a> {
 }
 
 impl Scanner<'_> {
-    /// A deposit publishes a salt, and a hash of its owner and its blinding. The deposit is ours if
+    /// Keeps the deposit's note and returns its event, if the deposit belongs to this account. A
+    /// deposit publishes a salt, and a hash of its owner and its blinding. The deposit is ours if
     /// the blinding that our key derives from the salt reproduces that hash.
     fn deposit(&mut self, deposit: &Deposit, amount: Amount) -> Option<(EventKind, Amount)> {
         let note = Note {

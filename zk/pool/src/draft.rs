@@ -249,6 +249,7 @@ impl Plan {
         sum([self.payment.map_or(Amount::ZERO, |(_, amount, _)| amount), self.withdrawn()])
     }
 
+    /// Creates and encrypts the payee's note, and the change note for the payer's address `own`.
     /// Returns `None` for an exit, which creates no notes.
     ///
     /// The payee's address is encrypted along with the change, so that the payer can later recover

@@ -209,6 +209,7 @@ fn network_of(text: &str, kind: &str) -> Option<Hrp> {
     Hrp::parse(text.split_once('1')?.0.to_ascii_lowercase().strip_suffix(kind)?)
 }
 
+/// Decodes bech32m text with the tag `kind`, and returns the network's prefix and the payload.
 /// Accepts only the text that `encode` would produce, in lower or upper case.
 fn decode<const BYTES: usize>(
     text: &str,

@@ -51,7 +51,8 @@ impl Note {
         Note { owner: payee.owner, blinding, amount }
     }
 
-    /// `secret` is the ephemeral secret key, which must be random and new for each call.
+    /// Encrypts the note and its attachment to the address `to`. `secret` is the ephemeral secret
+    /// key, which must be random and new for each call.
     pub(crate) fn encrypt(
         &self,
         to: &PrivateAddress,
@@ -70,8 +71,8 @@ impl Note {
         }
     }
 
-    /// Returns `None` if the note belongs to another account, or if the plaintext does not match
-    /// the note's hash in the tree.
+    /// Decrypts an output of a transfer. Returns `None` if the note belongs to another account, or
+    /// if the plaintext does not match the note's hash in the tree.
     pub(crate) fn decrypt(output: &Output, key: &ViewingKey) -> Option<(Note, Attachment)> {
         let (ephemeral, sealed) = output.ciphertext.split_first_chunk()?;
         let (ephemeral, address) = (MontgomeryPoint(*ephemeral), key.address());

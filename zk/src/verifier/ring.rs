@@ -83,6 +83,7 @@ impl Ring for Polynomial {
         Polynomial(vec![value.into()])
     }
 
+    /// Uses limb i as the coefficient of Y^(2i), because a limb has 64 bits and Y stands for 2^32.
     fn word(word: &Word) -> Polynomial {
         let mut out = vec![BigInt::ZERO; 7];
         for (i, limb) in word.limbs().into_iter().enumerate() {

@@ -310,7 +310,8 @@ fn end<T: Ring>(b: &[Pair<T>; 2], line: &[Pair<T>; 3]) -> (Pair<T>, Vec<T>) {
 impl Assertion for TwistLines {
     const TAG: u64 = 2;
 
-    /// `words` has the layout that `words_of` describes.
+    /// Returns the relations for B and then for each line, in the circuit's order. `words` has the
+    /// layout that `words_of` describes.
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T> {
         let b = [pair(words, 0), pair(words, 2)];
         let zero = || [T::small(0), T::small(0)];

@@ -4,9 +4,9 @@
 //!
 //! **What is computed from what.** Hints that are inputs come from `smt_zk::verifier`, altered at
 //! one index and then closed as an honest prover closes them: transcript, challenges, quotient,
-//! carries. Inner signals come from the constraints alone, by
-//! [`Solver`]: each from a constraint that has no other unknown, and nothing stops where a constraint does not hold. A constraint that gave its signal
-//! holds by construction; all others are assertions, and some of them must fail.
+//! carries. Inner signals come from the constraints alone, by [`Solver`]: each from a constraint
+//! that has no other unknown, and nothing stops where a constraint does not hold. A constraint that
+//! gave its signal holds by construction; all others are assertions, and some of them must fail.
 //!
 //! **Why that finds signals that are bound too little.** A solver that reads constraints and not
 //! sources knows no `<--`. Where a constraint is missing, its signal has to come from one that was

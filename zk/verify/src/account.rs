@@ -32,7 +32,9 @@ pub struct Account {
 }
 
 impl Account {
-    /// The address must belong to this shard, because any other shard could prove it absent.
+    /// Decodes an address and its two proofs from `rest`, and verifies them against the shard's
+    /// `state`. The address must belong to this shard, because any other shard could prove it
+    /// absent.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Account, PathError> {
         let address: [u8; 32] = rest.array()?;
         if !state.contains(&address) {

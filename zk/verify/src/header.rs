@@ -115,9 +115,9 @@ impl Header {
         })
     }
 
-    /// A leaf's tag and its number of inputs differ from those of inner nodes, so neither can be
-    /// passed off as the other. The leaf includes the shard's level, which fixes the length of its
-    /// Merkle path.
+    /// Computes the header's leaf in the Merkle tree of a global cut. A leaf's tag and its number
+    /// of inputs differ from those of inner nodes, so neither can be passed off as the other. The
+    /// leaf includes the shard's level, which fixes the length of its Merkle path.
     pub(crate) fn leaf(&self, poseidon: &mut Poseidon) -> Fr {
         let pairs = self.sent.iter().flatten().zip(self.received.iter().flatten());
         let flows: Vec<Fr> =

@@ -167,6 +167,7 @@ pub fn verify_development_within(
 ) -> Result<Verified, Refused> {
     let state = ProofFile::read(&mut Rest(file))?.state;
     let circuit = top_circuit(&state.keys).ok_or(Refused::OtherKey)?;
+    // The key's points need no validation here, because a test validates the built-in keys.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
     verify_under_within(&key, &state.keys, file, genesis, max_gap)
 }

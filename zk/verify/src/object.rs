@@ -33,7 +33,9 @@ pub struct ObjectEntry {
 }
 
 impl ObjectEntry {
-    /// The trie maps the hash of the address and the key to the hash of the value.
+    /// Decodes an object's address, a key and the claimed value from `rest`, and verifies their
+    /// proof against the shard's `state`. The trie maps the hash of the address and the key to the
+    /// hash of the value.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<ObjectEntry, PathError> {
         let object: [u8; 32] = rest.array()?;
         if !state.contains(&object) {

@@ -92,7 +92,8 @@ pub fn padding(level: u8, span: u8) -> u8 {
 }
 
 impl Opening {
-    /// Rejects a padding that would make the tree taller than the largest `Step`.
+    /// Decodes an opening from the front of `rest`. Rejects a padding that would make the tree
+    /// taller than the largest `Step`.
     fn read(rest: &mut Rest<'_>) -> Result<Opening, Malformed> {
         let opening = Opening {
             network: rest.u32()?,

@@ -76,9 +76,9 @@ impl Engine {
     /// Returns the *bias*, a constant that is subtracted from 128 random bits to give a coefficient
     /// z.
     ///
-    /// The AVX-512 engine reads each digit d of the random bits as the signed digit d −
-    /// 2^(width−1). So it effectively multiplies R by the bits minus the bias, and the terms for A
-    /// and B must use that same z.
+    /// The AVX-512 engine subtracts 2^(width−1) from each digit of the random bits, and the bias is
+    /// the number with that value in every digit. So the engine multiplies R by z = bits − bias,
+    /// and the terms for A and B must use the same z.
     fn bias(self) -> u128 {
         match self {
             Engine::Portable => 0,

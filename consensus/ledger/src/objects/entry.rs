@@ -168,7 +168,8 @@ impl LiveObjects {
             Item::Due { object, call } => {
                 self.run_due(call, Context { object, ..context }, done)?
             }
-            // There is a result only if some of the messages are refused.
+            // Move arrived messages into their objects' queues. There is a result only if some of
+            // the messages are refused.
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
         self.commit(&mut called, done);

@@ -346,8 +346,9 @@ fn is_wider(types: (&Type, &Type)) -> bool {
     }
 }
 
-/// `types` is (reader, writer). A list accepts any collection, a set only a set, and an array only
-/// an array of the same length.
+/// Returns whether the reader's collection accepts whatever the writer's can hold. `types` is
+/// (reader, writer). A list accepts any collection, a set only a set, and an array only an array of
+/// the same length.
 fn accepts_collection(types: (&Type, &Type)) -> bool {
     match types {
         (Type::List { .. }, _) | (Type::Set { .. }, Type::Set { .. }) => true,

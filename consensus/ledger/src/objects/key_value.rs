@@ -82,6 +82,8 @@ impl Program for KeyValue {
     }
 }
 
+/// Decodes a stored key or value. The lossy conversion changes nothing, because only valid UTF-8 is
+/// ever written.
 fn text(bytes: Option<Vec<u8>>) -> Option<String> {
     bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -169,8 +169,8 @@ impl LiveObjects {
     /// holds the money with which all gas was bought, so the amount is deducted from its balance.
     /// The cut that includes the entry makes the transfer.
     ///
-    /// `FEE_GAS` gas costs as much as one payment's fee. The remainder of that division is stored
-    /// and carried over to the next entry.
+    /// The amount is the gas times the fee of one payment, divided by `FEE_GAS`. The remainder is
+    /// carried over to the next entry.
     pub(super) fn collect(&mut self, done: &mut Done) {
         let Some(prices) = self.limits.prices.filter(|_| done.gas > 0) else { return };
         let fraction: u128 = size::value(self.states.get(&fraction_key()));

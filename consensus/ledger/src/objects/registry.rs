@@ -384,7 +384,8 @@ impl Registry {
 }
 
 impl Program for Registry {
-    /// The numbers in the `match` are the values of `RegistryMethod`.
+    /// Checks that this kind of caller may use `method`, decodes the CBOR arguments, and dispatches
+    /// to the method. The numbers in the `match` are the values of `RegistryMethod`.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         if method == FUND {
             let (payment,) = ciborium::from_reader(arguments)

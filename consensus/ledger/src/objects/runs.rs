@@ -40,7 +40,7 @@ pub(super) struct Runs {
 }
 
 impl Run {
-    /// `live` is the state after the entry.
+    /// Collects the results of an entry. `live` is the state after the entry.
     fn of(live: &LiveObjects, done: &Done) -> Run {
         let with_value = |key: &Bytes| (key.clone(), live.states.get_shared(key));
         let key = |ran: &Ran| {

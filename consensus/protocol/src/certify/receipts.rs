@@ -1,5 +1,5 @@
-//! Completes the receipts of batches outside the window. Every payment in a cut needs a receipt.
-//! There are two kinds of such batches:
+//! Completes the receipts of batches outside the window, because every payment in a cut needs a
+//! receipt. There are two kinds of such batches:
 //!
 //! - A cut has taken payments that this replica had only on its [shelf](super::shelf). It signs
 //!   them as applied after the cut.

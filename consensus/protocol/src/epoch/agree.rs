@@ -415,7 +415,8 @@ impl Parts {
         }
     }
 
-    /// Stores the value as prepared, and commits to it unless this replica has left that view.
+    /// Handles a quorum of prepare votes. Stores the value as prepared, and commits to it unless
+    /// this replica has left that view.
     fn on_prepared(&mut self, cx: &mut Cx<'_>, certificate: PhaseCertificate) {
         let (epoch, view, value) = (self.epoch.current(), certificate.view, certificate.value);
         let Some(content) = self.epoch.values.get(&value) else { return };
@@ -438,6 +439,8 @@ impl Parts {
         }
     }
 
+    /// Decides the value that a quorum has committed to. If this replica lacks that value, it only
+    /// notes that the cut is decided, which makes it request the decision from its peers.
     fn on_committed(&mut self, cx: &mut Cx<'_>, commits: PhaseCertificate) {
         let Some(value) = self.epoch.values.get(&commits.value).cloned() else {
             self.epoch.note_claimed_epoch(cx, commits.epoch);

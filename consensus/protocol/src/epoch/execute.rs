@@ -98,7 +98,8 @@ impl Parts {
         self.decide(cx, decision);
     }
 
-    /// The cut is executed as soon as this replica has everything that it names.
+    /// Records the decision of the cut in progress. The cut is executed as soon as this replica has
+    /// all the batches, log entries and credits that the decided value names.
     pub(super) fn decide(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         cx.clocks.see_decision(&decision);
         self.epoch.decision = Some(decision);

@@ -68,7 +68,8 @@ impl EpochState {
         header.epoch < cx.id.committee.since() && !is_open
     }
 
-    /// In a triad, the seat that is being replaced does not count for the closing header.
+    /// Returns whether a signature counts towards a header's quorum. In a triad, the seat that is
+    /// being replaced does not count for the closing header.
     fn counts(&self, cx: &Cx<'_>, header: &SnapshotHeader, signature: &HeaderSignature) -> bool {
         !header.is_closing()
             || header.epoch != self.decided

@@ -199,6 +199,8 @@ impl Parts {
         }
         certify.check_omission(cx, &report);
         if !certify.contested.is_empty() {
+            // Send the peer both payments of each contested slot that its report omits, because a
+            // cut voids a slot only if a quorum lists it.
             certify.send_unlisted(cx, &report);
         }
         let newer = epoch

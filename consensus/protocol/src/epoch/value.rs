@@ -1,7 +1,7 @@
 //! Derives the [`CutValue`] from the replicas' reports, and validates proposed values (protocol.md
 //! 4.2, 4.3).
 //!
-//! The records that a value depends on, such as batches and log entries, are its *causes*. The
+//! The records that a value depends on, such as batches and log entries, are its causes. The
 //! value's stamp must be higher than all of theirs.
 
 use super::EpochState;

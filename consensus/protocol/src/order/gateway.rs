@@ -117,7 +117,8 @@ impl Order {
         }
     }
 
-    /// One confirmation serves all requests that arrive before it is signed.
+    /// Handles a client's request for a confirmed read. One confirmation serves all requests that
+    /// arrive before it is signed.
     pub(crate) fn on_confirm(&mut self, cx: &mut Cx<'_>, token: Token) {
         match cx.why_not_voting() {
             Some(reason) => cx.out(Effect::Done(token, Err(Unordered::NotVoting(reason)))),

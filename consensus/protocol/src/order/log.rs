@@ -232,12 +232,14 @@ impl Log {
         point
     }
 
-    /// A triad tolerates crashes only, so it has no prepare phase.
+    /// Returns whether the committee is a triad. A triad tolerates crashes only, so it has no
+    /// prepare phase.
     fn is_triad(&self) -> bool {
         self.liars == 0
     }
 
-    /// The last entry of the newest cut counts as held.
+    /// Returns the digest of the entry that the log holds at `position`. The last entry of the
+    /// newest cut counts as held.
     fn held_at(&self, position: u64) -> Option<Digest> {
         if position == self.cut.end.position {
             return Some(self.cut.end.entry);

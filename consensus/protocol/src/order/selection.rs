@@ -176,9 +176,9 @@ impl Order {
         items
     }
 
-    /// `listed` is the expected cost of each share's listed items, which is added to its rank. For
-    /// the share's `demand`, each waiting lane counts as one item, and each line of tasks as
-    /// `OBJECT_TASKS` items.
+    /// Builds the priority queue of the shares that have items waiting. `listed` is the expected
+    /// cost of each share's listed items, which is added to its rank. For the share's `demand`,
+    /// each waiting lane counts as one item, and each line of tasks as `OBJECT_TASKS` items.
     fn turns(
         &self,
         cx: &Cx<'_>,

@@ -4,7 +4,8 @@ use super::*;
 use smt_consensus::stored;
 
 impl World {
-    /// Lets each replica that is far behind fetch a state, and now and then one that is hardly late.
+    /// Lets each replica that is far behind fetch a state, and now and then one that is hardly
+    /// late.
     pub(super) fn fetch_states(&mut self) -> Result<(), Broken> {
         let is_free = |node: &Node| node.replica.is_some() && node.fetches_in != Some(node.life);
         for node in self.machines(|node| self.faults.fetches && !node.has_forged && is_free(node)) {

@@ -25,7 +25,8 @@ impl World {
         if is_anybody_absent && !self.faults.fetches {
             return;
         }
-        // By shard: the newest cut of its slowest replica, or a certified one that others can fetch.
+        // By shard: the newest cut of its slowest replica, or a certified one that others can
+        // fetch.
         let mut needed: BTreeMap<ShardAddress, Epoch> = BTreeMap::new();
         for replica in &replicas {
             let (shard, decided) = (replica.me().shard, replica.decided());

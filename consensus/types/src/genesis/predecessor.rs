@@ -27,8 +27,9 @@ pub struct Predecessor {
     pub pool: Option<PoolOrigin>,
 }
 
-/// A network that another one continues. Its keys may have leaked since, so one of its records
-/// counts only with a path to one of its last headers.
+/// A network that another one continues. Its keys may have leaked since it stopped, so its
+/// signatures prove nothing. A record of it is trusted only if hashes link that record to one of
+/// its last headers.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Ancestor {
     /// The ancestor's network number.

@@ -379,7 +379,8 @@ impl Folder {
             .map(|()| preface.span)
     }
 
-    /// The caller must have verified `bytes`.
+    /// Writes the checkpoint file for `epoch`, and adds it to the listing. The caller must have
+    /// verified `bytes`.
     pub(crate) fn add_checkpoint(&self, epoch: u64, bytes: &[u8]) -> Result<(), ArchiveError> {
         self.update_and_publish(|listing| {
             self.write(&self.path(&checkpoint_name(epoch)), bytes)?;

@@ -91,8 +91,9 @@ struct RowBuilder<'a> {
 }
 
 impl RowBuilder<'_> {
-    /// A credit whose payer is in this shard was sent by one of the shard's objects, so it becomes
-    /// a `Row::Payment`. Any other credit has arrived from another shard.
+    /// Converts one record to its row. A credit whose payer is in this shard was sent by one of the
+    /// shard's objects, so it becomes a `Row::Payment`. Any other credit has arrived from another
+    /// shard.
     fn row(&self, source: Source<'_>) -> Row {
         let (shard, epoch) = (self.decided.cut.header.shard, Decimal(self.decided.cut.epoch()));
         match source {

@@ -133,7 +133,8 @@ impl Mirror {
         }
     }
 
-    /// A missing file is reported as an I/O error of the kind `NotFound`.
+    /// Sends a GET request, and returns a reader for the response's body, which must arrive within
+    /// `timeout`. A missing file is reported as an I/O error of the kind `NotFound`.
     fn get(&self, url: &str, timeout: Duration) -> Result<impl Read + use<>, ArchiveError> {
         let mut request = self.agent.get(url);
         if let Some(authorization) = self.url.authorization() {

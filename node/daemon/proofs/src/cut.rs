@@ -53,9 +53,9 @@ impl Cut {
 
     /// Returns whether `proof` is recent enough for this cut, so that no new `Step` is needed.
     ///
-    /// The proof must be [balanced](smt_types::claim::Claim::balanced). It then qualifies if none of its
-    /// headers is older than the cut's. A proof with older headers qualifies only if `fetch` has
-    /// compared that very proof with the cut, and found that no shard has changed.
+    /// The proof must be [balanced](smt_types::claim::Claim::balanced). It then qualifies if none
+    /// of its headers is older than the cut's. A proof with older headers qualifies only if `fetch`
+    /// has compared that very proof with the cut, and found that no shard has changed.
     ///
     /// The reason is that an attacker could keep replacing the nodes' proof with other valid proofs
     /// whose headers are older than the cut's. Those proofs do not qualify, so the worker proves

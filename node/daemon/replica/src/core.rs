@@ -258,8 +258,9 @@ impl Core {
         }
     }
 
-    /// Queries, state sync requests and a fetched state are only set aside, to be handled after the
-    /// commit. Returns `false` if the replica has to stop.
+    /// Processes one job, and adds its effects to the group's `effects`. Queries, state sync
+    /// requests and a fetched state are only set aside, to be handled after the commit. Returns
+    /// `false` if the replica has to stop.
     fn process_job(&mut self, job: Job, effects: &mut Effects) -> bool {
         let job =
             if self.disk_space.is_short() { self.filter_while_paused(job) } else { Some(job) };
@@ -373,7 +374,8 @@ impl Core {
         Ok(())
     }
 
-    /// While the ledger is only a placeholder (see `lacks_state`), all messages except hand-overs,
+    /// Steps the state machine with one input, and adds the effects to those of the group. While
+    /// the ledger is only a placeholder (see `lacks_state`), all messages except hand-overs,
     /// headers and clock readings are dropped.
     fn apply_input(&mut self, input: Input, effects: &mut Effects) {
         if let Input::Message(_, message) = &input

@@ -103,8 +103,8 @@ struct Queries {
 }
 
 impl Queries {
-    /// If the same query is already waiting, it is redirected to `node`, so that an unresponsive
-    /// replica cannot hold it up.
+    /// Queues a query for `node`. If the same query is already waiting, it is redirected to `node`,
+    /// so that an unresponsive replica cannot hold it up.
     fn add(&mut self, now: Instant, node: NodeId, ask: Ask) {
         // Use the query itself as the key, because all replicas give the same answer and one is
         // enough. The exception is a query for the time. Each replica has its own clock, so that

@@ -210,8 +210,8 @@ pub(crate) async fn deliver_all(
     Some(taken)
 }
 
-/// Returns the outcome for each message and the list of valid messages, which the caller has to
-/// pass to the core. Returns `None` if the replica is shutting down.
+/// Verifies messages. Returns the outcome for each message and the list of valid messages, which
+/// the caller has to pass to the core. Returns `None` if the replica is shutting down.
 pub(crate) async fn check_all(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,

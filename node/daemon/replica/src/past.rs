@@ -63,7 +63,9 @@ pub struct Past {
     /// Epochs whose data in the store is damaged. They count as missing, so that the archive tasks
     /// fetch them from peers.
     unreadable: Mutex<Epochs>,
+    /// The cut that was read last. Callers often read the same cut repeatedly.
     last_cut: Mutex<Option<Arc<Decided>>>,
+    /// The frame that was read last. It is cached because a large frame is sent in several parts.
     last_frame: Mutex<Option<(u64, Arc<Frame>)>>,
 }
 

@@ -30,8 +30,9 @@ pub(crate) struct Programs<J = executor::Job> {
 }
 
 impl Programs {
-    /// Starts the threads, which pass each job's results to `send_to_core`. That returns `false` if
-    /// the core has exited. A panic in a job is reported to the core, and stops the replica.
+    /// Starts the threads, which pass each job's results to `send_to_core`. That function returns
+    /// `false` if the core has exited. A panic in a job is reported to the core, and stops the
+    /// replica.
     pub(crate) fn start(
         node: NodeId,
         gauges: Arc<Gauges>,
@@ -87,8 +88,8 @@ impl<J: Send + 'static> Programs<J> {
         Ok(Programs { usual: thread(lower_priority)?, urgent: thread(|| ())? })
     }
 
-    /// `behind` is the number of epochs by which the replica lags its shard, and any lag selects
-    /// the higher priority.
+    /// Queues a job. `behind` is the number of epochs by which the replica lags its shard, and any
+    /// lag selects the higher priority.
     pub(crate) fn run(&self, job: J, behind: u64) {
         let thread = if behind == 0 { &self.usual } else { &self.urgent };
         // The send does not fail in practice, because the threads outlive the core.

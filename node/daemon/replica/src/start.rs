@@ -514,7 +514,8 @@ pub async fn start(
     gauges.beat(from.clock.now(), &replica);
     let (objects, live_objects) =
         tokio::sync::watch::channel(replica.ledger().live_objects().clone());
-    // `hold_max` is the capacity of the mempool.
+    // Start the queues that verify clients' payments and operations. `hold_max` is the capacity of
+    // the mempool.
     let payments =
         Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
             .map_err(|source| StartError::Thread { node, source })?;

@@ -170,8 +170,8 @@ impl Stream {
             .map(|(node, peer)| (*node, *peer))
     }
 
-    /// The request runs in its own task, so that the caller can execute the previous answer
-    /// meanwhile.
+    /// Sends `source` a request for the cuts from position `from` on. The request runs in its own
+    /// task, so that the caller can execute the previous answer meanwhile.
     fn request(&self, source: (NodeId, PeerId), from: Position, limit: Duration) -> Request {
         let swarm = self.handle.swarm().clone();
         let answer = tokio::spawn(async move {

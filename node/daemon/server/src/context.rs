@@ -37,7 +37,8 @@ pub(crate) fn payer() -> Payer {
     CONTEXT.try_with(|context| context.payer.clone()).unwrap_or_default()
 }
 
-/// Work without a deadline gets the default timeout, counted from now.
+/// Returns the deadline of the running request. Work without a deadline gets the default timeout,
+/// counted from now.
 pub(crate) fn deadline() -> Instant {
     let deadline = CONTEXT.try_with(|context| context.deadline).ok().flatten();
     deadline.unwrap_or_else(|| after(Duration::from_millis(TIMEOUT_MS_DEFAULT.into())))

@@ -100,7 +100,8 @@ pub(crate) fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::Paymen
     }
 }
 
-/// Each replica signs twice: with ed25519, and with BabyJubJub (`jub`) for the recursive proofs.
+/// Converts a header's signatures to their JSON form. Each replica signs twice: with ed25519, and
+/// with BabyJubJub (`jub`) for the recursive proofs.
 #[must_use]
 pub(crate) fn signatures(certified: &CertifiedHeader) -> Vec<schema::HeaderSignature> {
     let each = certified.signatures.iter();

@@ -38,7 +38,8 @@ use std::sync::Mutex;
 /// Name of the book's file in the state directory.
 pub const FILE: &str = "faucet.json";
 
-/// Several times the size of the largest possible book.
+/// The maximum size of the book's file, which is several times the size of the largest possible
+/// book.
 const FILE_BYTES_MAX: usize = 8 << 20;
 
 /// A node's faucet.

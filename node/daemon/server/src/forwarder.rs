@@ -159,9 +159,9 @@ impl Forwarder {
         self.ask_shard(shard, &Request::of::<M>(params)).await
     }
 
-    /// Returns the first well-formed answer from a replica of `shard`. A permanent error counts only
-    /// once an honest replica has reported it. Several replicas may receive the call, so it must be
-    /// idempotent.
+    /// Returns the first well-formed answer from a replica of `shard`. A permanent error counts
+    /// only once an honest replica has reported it. Several replicas may receive the call, so it
+    /// must be idempotent.
     pub(crate) async fn ask_shard<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -534,8 +534,8 @@ impl Forwarder {
         self.liars(shard) > 0
     }
 
-    /// Returns how many replicas of `shard` may be Byzantine while it stays safe. A permanent error has
-    /// no proof, so more than these must report it.
+    /// Returns how many replicas of `shard` may be Byzantine while it stays safe. A permanent error
+    /// has no proof, so more than these must report it.
     fn liars(&self, shard: ShardAddress) -> usize {
         self.node.view.network.committee(shard).map_or(0, |committee| committee.liars_max())
     }

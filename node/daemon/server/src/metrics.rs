@@ -216,7 +216,8 @@ fn count(count: impl TryInto<u64>) -> Values {
     one(float(count))
 }
 
-/// An unknown value is left out, because reporting 0 would be wrong.
+/// Returns the value if it is known. An unknown value is left out, because reporting 0 would be
+/// wrong.
 fn known(value: Option<f64>) -> Values {
     value.map(one).unwrap_or_default()
 }
@@ -239,8 +240,8 @@ fn by_cache(past: Option<PastBytes>, store: Option<u64>, getters: usize) -> Valu
     by(caches.into_iter().filter_map(|(name, bytes)| Some((name, float(bytes?)))))
 }
 
-/// For a seat that has not signed since this node started, the node's uptime serves as a lower
-/// bound.
+/// Returns the seconds since each seat last signed. For a seat that has not signed since this node
+/// started, the node's uptime serves as a lower bound.
 fn silences(sample: &Sample) -> Values {
     let seconds = |seat: &Signing| float(seat.silent_us.unwrap_or(sample.pulse.uptime_us)) / 1e6;
     sample.seats.iter().map(|seat| (seat.seat.to_string(), seconds(seat))).collect()
@@ -686,7 +687,8 @@ impl Metric {
         Ok(())
     }
 
-    /// Histograms never get here, because `encode` writes them.
+    /// Writes one value of a counter or gauge. Histograms never get here, because `encode` writes
+    /// them.
     fn write(&self, metric: &mut MetricEncoder<'_>, number: f64) -> fmt::Result {
         match self.kind {
             Kind::Counter => {

@@ -326,7 +326,7 @@ impl Objects {
         Ok(self.log(self.node.ask(|replica, _| replica.log_head().term).await?))
     }
 
-    /// `newest` is the current term.
+    /// Returns a reader for the stored log. `newest` is the current term.
     fn log(&self, newest: Epoch) -> Log {
         Log { handle: self.node.handle.clone(), hrp: self.node.view.hrp(), newest }
     }

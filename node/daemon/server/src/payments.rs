@@ -190,6 +190,7 @@ impl Payments {
         outcomes.into_iter().map(outcome).collect()
     }
 
+    /// Waits until the final payments among `outcomes` are credited, and updates their outcomes.
     /// `payees` maps the index of each cross-shard payment to its payee's shard and its id.
     async fn wait_credited(
         &self,

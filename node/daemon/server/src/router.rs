@@ -231,8 +231,8 @@ impl Router {
         self.retry_if_pruned::<methods::GetHistoryReceipt>(shard, &params, answer).await
     }
 
-    /// If the epochs have been pruned in another shard, it looks for a replica with an archive. For
-    /// its own shard, a node gives nobody's word but its own.
+    /// Routes `smt_getEpochs`. If the epochs have been pruned in another shard, it looks for a
+    /// replica with an archive. For its own shard, a node gives nobody's word but its own.
     async fn get_epochs(&self, params: schema::EpochsQuery) -> Result<schema::EpochRows, RpcError> {
         let shard = epochs::shard_of(&self.node, &params)?;
         if self.node.is_in(shard) {
@@ -402,7 +402,8 @@ impl Router {
         self.answer_in::<methods::GetResources>(shard, LIVE, params).await
     }
 
-    /// If the request names no shard, it merges the answers of all shards in this node's district.
+    /// Routes `smt_getActivity`. If the request names no shard, it merges the answers of all shards
+    /// in this node's district.
     async fn get_activity(
         &self,
         params: schema::ActivityQuery,

@@ -20,8 +20,8 @@ pub struct Signing {
     pub signs: bool,
 }
 
-/// The list is empty on a follower, which receives only the signatures of a quorum and so cannot
-/// judge the other seats.
+/// Returns the signing state of all seats of the node's shard. The list is empty on a follower,
+/// which receives only the signatures of a quorum and so cannot judge the other seats.
 pub(crate) fn of_seats(node: &Node) -> Vec<Signing> {
     let (signed_us, now_us) = (node.handle.status().signed_us, node.view.clock.now());
     let judge = |seat: NodeId| {

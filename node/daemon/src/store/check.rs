@@ -237,7 +237,8 @@ fn check_contents(
     }
 }
 
-/// Returns `None` if the store has no hand-overs.
+/// Runs the step seats: verifies the hand-overs of all shards. Returns `None` if the store has no
+/// hand-overs.
 fn check_hand_overs(disk: &Disk, network: &Network) -> Option<StepResult> {
     let mut sound = 0usize;
     for genesis in &network.committees {

@@ -157,8 +157,9 @@ pub fn source_of<'a>(seat: &Seat, own: &[Seat], stores: &'a [OldStore]) -> Optio
 /// Makes the state directory `dir` for a seat of the network with the genesis hash `hash`, unless
 /// it exists. `sibling` is a directory that was made from the same `source`.
 ///
-/// It is completed under a temporary name. A marker file in the shard's old state directories then records
-/// that the first start is granted, and only after that does it get its name.
+/// The directory is completed under a temporary name. A marker file in the shard's old state
+/// directories then records that the first start is granted, and only after that does it get its
+/// name.
 pub fn prepare(
     (seat, hash): (&Seat, Digest),
     (source, stores): (&OldStore, &[OldStore]),

@@ -102,7 +102,8 @@ impl StoreContext {
         self.write_buffers.get_usage()
     }
 
-    /// If `create` is set, the database must not exist yet. Otherwise it must exist.
+    /// Returns the RocksDB options for one store, with the shared cache and write-buffer budget. If
+    /// `create` is set, the database must not exist yet. Otherwise it must exist.
     pub(super) fn options(&self, create: bool) -> Options {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);

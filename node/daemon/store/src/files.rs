@@ -193,7 +193,7 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
     Ok(Some((kept.to_owned(), Header { secret })))
 }
 
-/// The last line, `end`, makes truncation detectable.
+/// Returns the content of a `VERSION` file. The last line, `end`, makes truncation detectable.
 fn version_text(identity: &[u8], secret: &[u8; 16]) -> String {
     format!(
         "{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n",

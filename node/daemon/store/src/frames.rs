@@ -113,6 +113,7 @@ pub(super) fn fragment(bytes: &[u8]) -> Option<(u8, &[u8])> {
 
 const CRC32C: [u32; 256] = crc32c_table();
 
+/// Computes the lookup table for `crc32c` at compile time, with one entry for each byte value.
 /// `0x82f6_3b78` is the Castagnoli polynomial with its bits reversed.
 #[expect(
     clippy::indexing_slicing,

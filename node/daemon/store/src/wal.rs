@@ -284,7 +284,8 @@ struct Replay {
     floor: u64,
     /// The highest `synced` of all sync points seen, including those after damage.
     synced: u64,
-    /// The file and offset of the first damage.
+    /// The file and offset of the first damage. It is cleared again if a later file continues with
+    /// the next sequence number, because then an earlier recovery has dealt with it.
     damage: Option<(PathBuf, usize)>,
     behind: bool,
     last: Option<(PathBuf, usize)>,

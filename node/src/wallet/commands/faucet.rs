@@ -23,8 +23,8 @@ const POLL: Duration = Duration::from_millis(200);
 /// The error kinds after which the faucet may still have paid.
 const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 
-/// Sends one request to the faucet, and then waits until the faucet's payment has arrived or, if
-/// the account is an object, until the object has replied.
+/// Runs `wallet faucet`. Sends one request to the faucet, and then waits until the faucet's payment
+/// has arrived or, if the account is an object, until the object has replied.
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let payee = account_or_only_key(&context.keyring(&network), flags.account.as_deref())?;

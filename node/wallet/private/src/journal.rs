@@ -49,7 +49,7 @@ pub struct Request {
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Payment {
     pub(crate) id: RequestId,
-    /// Whether the user has named the id, so that a command without it is another payment.
+    /// Whether the user has chosen the id. If so, only a command with that id resumes this payment.
     pub(crate) is_named: bool,
     pub(crate) request: Request,
     /// For a request to pay everything, the amount that was available at the first transfer. Money

@@ -163,8 +163,8 @@ impl Node {
         Ok(self.retry(|| self.remote.call::<methods::ReadObject>(&request))?.answer.0)
     }
 
-    /// Submits a transfer to the pool. Unless there is a `gas_key`, a new random key signs the
-    /// call and the pool pays for it, so that neither the signature nor the gas identifies the user.
+    /// Submits a transfer to the pool. Unless there is a `gas_key`, a new random key signs the call
+    /// and the pool pays for it, so that neither the signature nor the gas identifies the user.
     ///
     /// The call's expiry is computed from `time_us`, the time of signed state, because the local
     /// clock could identify this machine.

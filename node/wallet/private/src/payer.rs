@@ -398,8 +398,9 @@ fn explain_submit_error(failure: Failure, has_gas_key: bool) -> Result<(), Failu
     ))
 }
 
-/// The refusals `spent` and `expired` return `Ok`, because an earlier copy of the same transfer may
-/// have run. Signed state will soon show whether it has.
+/// Turns the pool's refusal of a transfer into an error with advice. The refusals `spent` and
+/// `expired` return `Ok`, because an earlier copy of the same transfer may have run. Signed state
+/// will soon show whether it has.
 fn explain_refusal(failure: &Failure) -> Result<(), Failure> {
     let advice = match failure.kind.as_str() {
         "spent" | "expired" => return Ok(()),

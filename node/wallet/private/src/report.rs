@@ -182,7 +182,7 @@ fn format_event(
     (text, json)
 }
 
-/// The time is capped at `TIME_MAX`, so that formatting cannot fail.
+/// Formats a time as RFC 3339. The time is capped at `TIME_MAX`, so that formatting cannot fail.
 fn time(since_1970: Duration) -> String {
     humantime::format_rfc3339_seconds(
         UNIX_EPOCH.checked_add(since_1970.min(TIME_MAX)).unwrap_or(UNIX_EPOCH),

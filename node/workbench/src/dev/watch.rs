@@ -29,7 +29,8 @@ impl Sources {
         Sources { folder: folder.to_owned(), trace: Trace::default(), built: Stamps::new() }
     }
 
-    /// A file that is saved during the build counts as changed afterwards.
+    /// Compiles the sources, and returns the WebAssembly module and the description of its
+    /// interface. A file that is saved during the build counts as changed afterwards.
     pub fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
         let (before, started) = (self.stamps(), SystemTime::now());
         let built = compile_with_trace(&self.folder, &mut self.trace);

@@ -20,8 +20,9 @@ pub(crate) fn ed25519_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bo
 }
 
 /// Verifies a P-256 signature, which is taken as raw r and s if it has 64 bytes, and as DER
-/// otherwise. A DER signature has 64 bytes only if r and s together begin with five or more zero
-/// bytes, which is less likely than one in a hundred billion.
+/// otherwise. So a DER signature of exactly 64 bytes is misread and refused. But it is that short
+/// only if r and s have six or more leading zero bytes between them, which is less likely than one
+/// in a hundred billion.
 pub(crate) fn p256_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     let form =
         if signature.len() == 64 { &ECDSA_P256_SHA256_FIXED } else { &ECDSA_P256_SHA256_ASN1 };

@@ -83,7 +83,8 @@ impl Data for f64 {
         // NaN has many bit patterns, so always write the canonical one.
         to.put_number::<8>(cbor::FLOAT, if self.is_nan() { f64::NAN } else { *self }.to_bits());
     }
-    /// Also accepts an integer of up to 2⁵³ in magnitude, because JavaScript writes 1.0 as 1.
+    /// Reads a float. Also accepts an integer of up to 2⁵³ in magnitude, because JavaScript writes
+    /// 1.0 as 1.
     fn read(from: &mut Reader) -> Result<Self, Malformed> {
         if from.peek() != Some(cbor::FLOAT) {
             return read_integer_as_float(from);

@@ -41,8 +41,8 @@ pub const READ_FUEL: u64 = 2_000;
 pub const WRITE_FUEL: u64 = 5_000;
 /// The fuel for making a payment, sending a message or scheduling a call.
 pub const SEND_FUEL: u64 = 25_000;
-/// The fuel for calling another object. It is charged once for each state entry that the operation
-/// has changed so far.
+/// The fuel that a call of another object costs for each state entry that the operation has changed
+/// so far, because the node copies and checks them all for that call.
 pub const CHANGE_FUEL: u64 = 400;
 /// The fuel for copying one byte between the program and the node.
 pub const BYTE_FUEL: u64 = 2;

@@ -122,7 +122,8 @@ fn encode_tuple(parts: &[&Type], from: &mut Reader, to: &mut Writer) -> Done {
     encode_sequence(from, to, |place, from, to| encode_value(parts[place], from, to))
 }
 
-/// `part` encodes one item, given its index.
+/// Encodes a CBOR array as `SEQUENCE`, its items, and `END`. `part` encodes one item, given its
+/// index.
 #[inline(never)]
 fn encode_sequence(
     from: &mut Reader,

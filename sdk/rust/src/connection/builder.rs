@@ -99,7 +99,8 @@ impl<C: From<Connection>> Builder<C> {
     }
 }
 
-/// The error names the endpoint by its position, `place`, because the URL may hold a secret.
+/// Parses an endpoint's URL. The error names the endpoint by its position, `place`, because the URL
+/// may hold a secret.
 fn parse_endpoint(text: &str, place: usize) -> Result<EndpointUrl> {
     text.parse().map_err(|why| Error::new("invalid_value", format!("endpoint {place}: {why}")))
 }

@@ -106,8 +106,8 @@ fn alter<C: Assertion>(assertion: &C, words: &[Word], kind: Kind, random: &mut R
     }
 }
 
-/// Word i plus 2 p, which has 255 bits: the same class, the top limb outside its range. For assertions
-/// whose words are all that they absorb.
+/// Word i plus 2 p, which has 255 bits: the same class, the top limb outside its range. For
+/// assertions whose words are all that they absorb.
 fn wide<C: Assertion>(assertion: &C, words: &[Word], i: usize) -> Attempt {
     let value = BigUint::from(words[i].value()) + BigUint::from(Fq::MODULUS) * 2u8;
     let digits = value.to_u64_digits();

@@ -113,8 +113,8 @@ impl Opened<'_> {
         Attempt::new(kind, inputs, false)
     }
 
-    /// A false assertion with carries that are any field elements: k with the left side = k p mod r,
-    /// and C by division in Fr.
+    /// A false assertion with carries that are any field elements: k with the left side = k p mod
+    /// r, and C by division in Fr.
     pub(crate) fn wrap(mut self) -> Attempt {
         let drawn = self.equation.draw();
         let left = self.equation.left(&drawn);

@@ -91,8 +91,8 @@ pub(crate) fn rows(rows: &mut Vec<Row>, honest: &[Word], closing: &Closing) {
         Verdict::Violates(1),
     );
 
-    // A false assertion with carries that are any field elements: k with the left side = k p mod r, and
-    // C by division in Fr.
+    // A false assertion with carries that are any field elements: k with the left side = k p mod r,
+    // and C by division in Fr.
     let mut lie = honest.to_vec();
     lie[1] = plus(&lie[1], 5);
     assert!(!G1Points.holds(&lie));

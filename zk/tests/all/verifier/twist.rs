@@ -148,7 +148,8 @@ fn lines_give_arks_pairing() {
     }
 }
 
-/// For every point of the twist that was tried, the assertion is true iff ark has it in the subgroup.
+/// For every point of the twist that was tried, the assertion is true iff ark has it in the
+/// subgroup.
 #[test]
 fn end_of_the_loop_is_arks_subgroup() {
     let whole = TwistLines::whole();

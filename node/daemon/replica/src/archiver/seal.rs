@@ -203,6 +203,7 @@ impl Sealer {
         }
     }
 
+    /// Rescans the folder if that is due, indexes one segment, and seals the epochs that are due.
     /// Does nothing while the replica is paused for lack of disk space. Returns whether the next
     /// pass should start at once, because more segments may need indexing.
     fn pass(&mut self) -> Result<bool, ArchiveError> {

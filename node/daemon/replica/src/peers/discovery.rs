@@ -322,9 +322,9 @@ impl Discovery {
         progress.dialled = wanted;
     }
 
-    /// Returns an error message if discovery should give up. It should if every bootnode has
-    /// another network or an incompatible version, and no other peer is known or has ever
-    /// connected.
+    /// Handles a failed handshake, and calls `doubled` if the peer holds our consensus key. Returns
+    /// an error message if discovery should give up. It should if every bootnode has another
+    /// network or an incompatible version, and no other peer is known or has ever connected.
     fn on_refused(
         &self,
         peer: PeerId,

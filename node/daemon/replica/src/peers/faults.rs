@@ -48,8 +48,8 @@ impl Faults {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns `true` if the fault starts a ban, in which case the caller must disconnect the
-    /// replica. A fault during a ban does not prolong the ban.
+    /// Records a fault of `node`. Returns `true` if the fault starts a ban, in which case the
+    /// caller must disconnect the replica. A fault during a ban does not prolong the ban.
     pub(super) fn fault(&self, node: NodeId, now: Instant) -> bool {
         let mut buckets = self.buckets();
         let bucket = buckets.entry(node).or_insert(Bucket { faults: 0, empty_at: now });

@@ -229,7 +229,8 @@ impl Admission for Authenticator {
         }
     }
 
-    /// For a replica this takes one signature check, about 50 µs.
+    /// Verifies a peer's proof, and returns its role or the reason for refusing it. For a replica
+    /// this takes one signature check, about 50 µs.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
         match Proof::from_bytes(proof, PROOF_BYTES_MAX) {
             Ok(Proof::Replica(node, signature)) => {

@@ -84,7 +84,8 @@ impl SeatService {
             .record(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
     }
 
-    /// Runs the task until it is aborted.
+    /// Periodically submits the approvals in `folder` if this node is a committee member, and
+    /// reports its progress if it is a candidate. Runs until the task is aborted.
     ///
     /// `candidate` is set if this node holds keys that have no seat. It contains the seat that they
     /// are meant for, and the keys.

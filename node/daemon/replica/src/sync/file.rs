@@ -104,7 +104,7 @@ impl Part {
         }
     }
 
-    /// The error is `None` if the tag is unknown.
+    /// Decodes a record from its tag and body. The error is `None` if the tag is unknown.
     fn decode(tag: u8, body: &[u8]) -> Result<Part, Option<DecodeError>> {
         match tag {
             1 => Ok(Part::Manifest(Box::new(Manifest::from_bytes(body, MAX_MANIFEST_BYTES)?))),

@@ -18,8 +18,8 @@
 //! answer tells where the next chunk starts.
 //!
 //! A manifest can be signed by a committee that this replica does not know yet, in which case its
-//! sender is asked for hand-overs. Conversely, a state is abandoned if its committee turns out to
-//! have been replaced at a later epoch.
+//! sender is asked for hand-overs. If a hand-over shows that the committee of the state being
+//! fetched has been replaced, that state is abandoned, unless it is the committee's last.
 //!
 //! Up to `liars()` replicas of the committee can be Byzantine. The plan guards against them in
 //! three ways:
@@ -402,8 +402,8 @@ impl<'a> Plan<'a> {
     }
 
     /// Handles the outcome of the request `ask` to the replica `from`, and returns the resulting
-    /// events. Heads, chunks and hand-overs are verified. The plan backs off from a replica that
-    /// fails to deliver, and excludes a replica that sends invalid data.
+    /// events. Manifests, chunks and hand-overs are verified. The plan backs off from a replica
+    /// that fails to deliver, and excludes a replica that sends invalid data.
     pub fn answered(
         &mut self,
         now: Time,

@@ -82,8 +82,8 @@ impl FaucetService {
         }
     }
 
-    /// Signs one payment, and submits it until it has reached the stage that the client waits for,
-    /// such as final, or until the request's deadline.
+    /// Pays from this node's own faucet. Signs one payment, and submits it until it has reached the
+    /// stage that the client waits for, such as final, or until the request's deadline.
     pub(crate) async fn faucet(&self, params: schema::Faucet) -> Result<Submitted, RpcError> {
         let (purse, payee) = (self.purse()?, self.node.address(&params.address)?);
         let amount = Amount(params.amount.map_or(purse.allowance.amount, |amount| amount.0));

@@ -46,8 +46,9 @@ impl<R> Failures<R> {
         Failures { liars, held: Vec::new() }
     }
 
-    /// Takes a replica's answer. Returns it if it has no permanent error, or if `liars` earlier answers
-    /// had the same ones. `errors` lists the error of each item, if the reply is that of a batch.
+    /// Takes a replica's answer. Returns it if it has no permanent error, or if `liars` earlier
+    /// answers had the same ones. `errors` lists the error of each item, if the reply is that of a
+    /// batch.
     pub(super) fn believe(
         &mut self,
         answer: Result<R, RpcError>,

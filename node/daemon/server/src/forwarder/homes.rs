@@ -4,8 +4,8 @@
 //! In a network of up to 243 shards, a node asks all shards. In a larger network, it asks only the
 //! shards of its district.
 //!
-//! So in a large network, a search can miss a payment. The client then gets `unknown_transaction`
-//! and submits the same payment again, which is always safe.
+//! A search that covers only a district can miss a payment. The client then gets
+//! `unknown_transaction` and submits the same payment again, which is always safe.
 
 use smt_consensus::routes::DISTRICT_LEVELS;
 use smt_consensus::topology::district;

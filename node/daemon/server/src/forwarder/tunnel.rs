@@ -180,7 +180,8 @@ struct Calls {
     next_sweep: Instant,
 }
 
-/// Sends the queued calls to `peer`, and keeps a request open while any call awaits its answer.
+/// Runs the tunnel's task until the tunnel is dropped. Sends the queued calls to `peer`, and keeps a
+/// request open while any call awaits its answer.
 async fn run(
     swarm: SwarmHandle,
     peer: PeerId,

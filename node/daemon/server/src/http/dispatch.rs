@@ -253,7 +253,8 @@ impl Dispatcher {
         }
     }
 
-    /// A request that is rejected as a whole costs the client as much as one call.
+    /// Parses a request into its calls. A request that is rejected as a whole costs the client as
+    /// much as one call.
     fn parse<'a>(&self, body: &'a [u8], caller: Caller<'_>) -> Result<Request<'a>, RpcError> {
         let pay_and_refuse = |error: RpcError| caller.client.pay(1).err().unwrap_or(error);
         let max = self.config.request_bytes_max;
@@ -314,8 +315,9 @@ impl Dispatcher {
         Answer { reply: (text.len() > 2).then_some(Reply { text, charges }), starts }
     }
 
-    /// `call` is `None` if the client has sent something other than a JSON object. Invalid calls
-    /// also count against the rate limit.
+    /// Validates a call's JSON-RPC fields, and prepares the call to run. `call` is `None` if the
+    /// client has sent something other than a JSON object. Invalid calls also count against the
+    /// rate limit.
     fn begin<'a>(&'a self, call: Option<Call<'_>>, caller: Caller<'a>) -> PreparedCall<'a> {
         let invalid = |text: &str| RpcError::new(ErrorKind::InvalidRequest, text);
         let refuse = |id: Option<String>, text: &str| {
@@ -418,7 +420,7 @@ impl Dispatcher {
         }
     }
 
-    /// The caller enforces the time limit.
+    /// Submits a will until it succeeds or fails permanently. The caller enforces the time limit.
     async fn submit_with_retries(&self, operation: &HexBytes) {
         while self.handler.submit(operation.clone()).await.is_err_and(|error| error.retryable) {
             tokio::time::sleep(WILL_PAUSE).await;

@@ -25,8 +25,8 @@ const SKEW_US: u64 = 60_000_000;
 /// signature takes longer than serving a cached read.
 static SIGNED: LazyLock<Cache<bool>> = LazyLock::new(|| Cache::new(16_384));
 
-/// A challenge names the network, this node and an expiry time, so the node can check it later
-/// without having stored it.
+/// Serves `smt_getChallenge`. A challenge names the network, this node and an expiry time, so the
+/// node can check it later without having stored it.
 pub(super) fn challenge(realm: &Realm) -> LoginChallenge {
     let expires_us = realm.time_us.saturating_add(VALID_US);
     let challenge = Challenge { genesis: realm.genesis_hash.0, node: realm.node, expires_us };

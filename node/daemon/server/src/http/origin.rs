@@ -96,7 +96,8 @@ fn is_local(origin: &str) -> bool {
     })
 }
 
-/// IP addresses are always accepted, because DNS rebinding cannot affect them.
+/// Returns whether the endpoint serves requests for `host`. IP addresses are always accepted,
+/// because DNS rebinding cannot affect them.
 fn host_allowed(host: &str, allowed: &[String]) -> bool {
     let name = without_port(host);
     let bare = name.strip_prefix('[').and_then(|inner| inner.strip_suffix(']')).unwrap_or(name);

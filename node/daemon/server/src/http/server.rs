@@ -425,8 +425,8 @@ async fn handle(
     response
 }
 
-/// `place` is set for a request from a proxy, and is held until the request or its WebSocket has
-/// ended.
+/// Passes a request to the handler for its path and HTTP method. `place` is set for a request from
+/// a proxy, and is held until the request or its WebSocket has ended.
 async fn route(
     request: Request<Incoming>,
     peer: &Arc<Peer>,
@@ -500,7 +500,8 @@ fn ready(shared: &Shared) -> Response<Body> {
     )
 }
 
-/// The client is charged, because collecting the values takes time on the core thread.
+/// Serves `/metrics`. The client is charged, because collecting the values takes time on the core
+/// thread.
 async fn serve_metrics(client: &Client, shared: &Shared) -> Response<Body> {
     if let Err(error) = client.pay(SCRAPE_COST) {
         return error_response(StatusCode::TOO_MANY_REQUESTS, &error);
@@ -563,8 +564,8 @@ fn token(headers: &HeaderMap) -> Option<&[u8]> {
     headers.get(header::AUTHORIZATION)?.as_bytes().strip_prefix(b"Bearer ")
 }
 
-/// Fails if the body is longer than `max`, after discarding the excess as described at
-/// `DRAIN_FACTOR`.
+/// Reads a request's body into a buffer of `expected` bytes. Fails if the body is longer than
+/// `max`, after discarding the excess as described at `DRAIN_FACTOR`.
 async fn read_body(
     request: Request<Incoming>,
     expected: usize,

@@ -46,8 +46,8 @@ const CALLS_GUARANTEED: usize = 2;
 /// server needs room for another client (`evicted`). `local` is the address that the client has
 /// connected to.
 ///
-/// Then submits the connection's [`Wills`]. The connection still counts as open meanwhile, which
-/// bounds the number of wills being submitted.
+/// After the connection has ended, this submits the connection's [`Wills`]. The connection still
+/// counts as open meanwhile, which bounds the number of wills being submitted.
 pub(crate) async fn run(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     dispatcher: &Dispatcher,
@@ -139,7 +139,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         self.make_progress(context).err().map_or(Poll::Pending, Poll::Ready)
     }
 
-    /// Returns the close code as an error if the connection must end.
+    /// Sends due pings, reads requests, polls the running calls and writes the output, until
+    /// nothing makes progress. Returns the close code as an error if the connection must end.
     fn make_progress(&mut self, context: &mut Context<'_>) -> Result<(), CloseCode> {
         self.subscriptions.register(context.waker());
         while self.pings.poll_tick(context).is_ready() {
@@ -180,7 +181,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Ok(())
     }
 
-    /// Reading pauses while too many calls are open, which slows the client down.
+    /// Returns whether to read more from the socket. Reading pauses while too many calls are open,
+    /// which slows the client down.
     fn may_read(&self) -> bool {
         let (own, all) = (self.open_calls(), self.dispatcher.socket_calls.load(Ordering::Relaxed));
         own < self.dispatcher.config.socket_calls_max
@@ -273,7 +275,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Poll::Ready(Ok(()))
     }
 
-    /// Calls that are still running get no reply.
+    /// Sends the replies that are ready, a closing notification for each subscription, and the
+    /// close frame. Calls that are still running get no reply.
     async fn close(mut self, code: CloseCode) -> Result<(), CloseCode> {
         while self.reply() {}
         for Outgoing { kind, payload, charge } in self.subscriptions.end() {

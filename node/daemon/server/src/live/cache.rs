@@ -68,7 +68,8 @@ impl Cache {
         })
     }
 
-    /// Records how far the answer is valid, so that the next lookup checks only newer changes.
+    /// Looks up exactly `query`, and validates its answer as `get` describes. Records how far the
+    /// answer is valid, so that the next lookup checks only newer changes.
     fn find(&self, query: &Query, change_log: &ChangeLog, keys_max: usize) -> Option<Arc<Queried>> {
         let entry = {
             let generations = lock(&self.generations);
@@ -90,7 +91,8 @@ impl Cache {
         lock(&self.generations).runs
     }
 
-    /// If the getter has not read its caller's address, the answer is cached for all callers.
+    /// Caches the answer of a getter that ran at `position` of the log, and counts the run. If the
+    /// getter has not read its caller's address, the answer is cached for all callers.
     pub(crate) fn insert(&self, query: Arc<Query>, position: u64, queried: Arc<Queried>) {
         let is_shared = query.caller.is_some() && !queried.has_read_caller;
         let query = if is_shared { Arc::new(query.anonymous()) } else { query };

@@ -42,7 +42,8 @@ pub(crate) struct Subscriber {
 
 #[derive(Default)]
 pub(crate) struct SubscriberState {
-    /// `None` before the first run, and after the subscriber has left.
+    /// The newest run of the subscriber's getter. It is `None` before the first run, and after the
+    /// subscriber has left.
     pub(crate) run: Option<Arc<Run>>,
     pub(crate) sent: Option<Arc<Version>>,
     /// The reservation that counts this subscriber's outdated answers against the client's memory

@@ -46,8 +46,8 @@ pub(crate) struct Watcher<'a> {
 }
 
 impl Watches {
-    /// A watcher with a login that joins an anonymous watch passes `dismissal`, which fires if it
-    /// has to leave.
+    /// Adds `member` to the watch of `query`, creating the watch if necessary. A watcher with a
+    /// login that joins an anonymous watch passes `dismissal`, which fires if it has to leave.
     pub(crate) fn join(
         &self,
         query: Query,

@@ -292,7 +292,8 @@ fn check_fuel(declared: u64, used: u64) -> Result<(), RpcError> {
     Ok(())
 }
 
-/// `None` means that the replica is not processing operations.
+/// Converts the replica's response to a submitted operation into a `Result`. `None` means that the
+/// replica is not processing operations.
 fn into_result(outcome: Option<Outcome>) -> Result<Done, Rejected> {
     match outcome.ok_or_else(paused)? {
         Outcome::Core(answer) => answer.map_err(Rejected::Core),

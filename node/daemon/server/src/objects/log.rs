@@ -45,8 +45,8 @@ impl Log {
         Some((stored::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
     }
 
-    /// If `object` is given, returns the operation from that object's point of view, or `None` if
-    /// it did not call that object.
+    /// Returns the operation at `ordinal`. If `object` is given, returns the operation from that
+    /// object's point of view, or `None` if it did not call that object.
     pub(super) fn operation_at(
         &self,
         ordinal: u64,

@@ -46,7 +46,7 @@ impl BatchRecord {
         self.select_quorum(index, quorum)?.iter().map(|part| part.open_epoch).max()
     }
 
-    /// The caller still has to add the hand-overs.
+    /// Builds the receipt of the payment at `index`. The caller still has to add the hand-overs.
     pub(crate) fn receipt(&self, index: u16, quorum: usize) -> Option<Receipt> {
         let payment = self.batch.payment(index)?.clone();
         let tree = self.tree.get_or_init(|| self.batch.tree());
@@ -87,8 +87,8 @@ impl RecentBatches {
         RecentBatches(Cache::new(RECENT_BATCHES_MAX))
     }
 
-    /// If the cached batch has too few applied records, it is read again, because more may have
-    /// arrived.
+    /// Builds the receipt of the payment at `index` in the batch `digest`. If the cached batch has
+    /// too few applied records, it is read again, because more may have arrived.
     pub(crate) fn receipt(
         &self,
         reader: &dyn Reader,

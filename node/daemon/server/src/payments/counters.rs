@@ -11,7 +11,7 @@ pub(crate) type Outcome = Result<Submitted, RpcError>;
 #[derive(Debug, Default)]
 pub(crate) struct Tally(Mutex<Totals>);
 
-/// `received` includes the refused payments.
+/// The counts since the node started. `received` includes the refused payments.
 #[derive(Debug, Default)]
 struct Totals {
     received: u64,

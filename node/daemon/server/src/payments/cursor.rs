@@ -84,8 +84,8 @@ fn header_tag(Digest(digest): Digest) -> [u8; 16] {
 }
 
 impl Cursor {
-    /// Creates a cursor of the history of `account`, or with `None` of the rows of `shard`. `header`
-    /// is the digest of the header of the position's epoch.
+    /// Creates a cursor of the history of `account`, or with `None` of the rows of `shard`.
+    /// `header` is the digest of the header of the position's epoch.
     pub(super) fn new(
         generation: usize,
         shard: ShardAddress,

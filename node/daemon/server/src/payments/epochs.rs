@@ -44,8 +44,8 @@ pub(crate) fn shard_of(node: &Node, params: &EpochsQuery) -> Result<ShardAddress
     }
 }
 
-/// Waits until the next epoch is certified, and returns an empty page if the request's deadline
-/// passes first.
+/// Answers `smt_getEpochs` from this node's store and archive. Waits until the next epoch is
+/// certified, and returns an empty page if the request's deadline passes first.
 pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<EpochRows, RpcError> {
     let start = match (&params.cursor, params.epoch) {
         (Some(text), _) => Cursor::parse(&node.view.genesis, None, "cursor", text)?,

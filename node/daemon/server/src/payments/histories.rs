@@ -221,8 +221,8 @@ impl Accounts {
         self.first_in_store().max(self.node.handle.past.first_complete(thinned))
     }
 
-    /// Also returns this network's first epoch that the store covers. Older ones must come from the
-    /// archive.
+    /// Reads the page from the store. Also returns this network's first epoch that the store
+    /// covers. Older ones must come from the archive.
     fn read_store(&self, query: &Query) -> Result<(Page, Epoch), RpcError> {
         let key = |position: Position| [&query.address.0[..], &position.to_bytes()].concat();
         let offset = self.node.running(Epoch(0));

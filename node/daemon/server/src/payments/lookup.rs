@@ -321,7 +321,8 @@ impl Lookup {
         Ok(self.describe(id, &signed, stage, Some(epoch)))
     }
 
-    /// `joined` is the epoch of the cut that has decided the payment's slot.
+    /// Builds a payment's record, leaving its batch position empty. `joined` is the epoch of the
+    /// cut that has decided the payment's slot.
     fn describe(
         &self,
         id: &PaymentId,

@@ -1,8 +1,9 @@
 //! Finds the epoch in which a payer has used a seq, by a binary search of its history.
 //!
-//! The search needs one read for each epoch in which the account has only received money, and any
-//! stranger can add such epochs. A call has a limited number of reads. So long *stretches* of these
-//! epochs are remembered, and a repeated call continues where the last one has stopped.
+//! Each step scans forward to the account's next own payment. That takes one read for each epoch in
+//! which the account has only received money, and any stranger can add such epochs. A request may
+//! read only so much. So long *stretches* of these epochs are remembered, and a repeated request
+//! continues where the last one has stopped.
 
 use crate::lock;
 use smt_consensus::{Reader, stored};
@@ -21,8 +22,9 @@ const STRETCHES_MAX: usize = 16_384;
 
 #[derive(Default)]
 pub(crate) struct SeqSearch {
-    /// Maps an account and the first epoch of a stretch to the epoch after it. A stretch stays
-    /// true, because it ends at a stored row and an account's rows are written cut by cut.
+    /// Maps an account and a stretch's first epoch to the first epoch after the stretch. No payment
+    /// can appear in a stretch later, because it ends at a stored row, and later cuts add rows only
+    /// after that.
     stretches: Mutex<BTreeMap<(Address, u64), u64>>,
 }
 

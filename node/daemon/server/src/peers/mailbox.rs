@@ -293,7 +293,7 @@ struct Outbox {
 }
 
 impl Outbox {
-    /// A short answer is covered by `charge`, the memory of its call.
+    /// Queues an answer. A short answer is covered by `charge`, the memory of its call.
     ///
     /// A long answer needs its own memory. It gets a weight, which is its length times `load`, the
     /// amount of work that its client has in progress here. If memory runs out, the heaviest

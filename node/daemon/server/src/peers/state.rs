@@ -79,8 +79,8 @@ impl StateServer {
         Arc::clone(permits).try_acquire_owned().ok()
     }
 
-    /// If too many requests are open, the request is dropped, which tells the sender that there
-    /// will be no answer.
+    /// Answers another node's request once the limits allow it. If too many requests are open, the
+    /// request is dropped, which tells the sender that there will be no answer.
     pub(crate) fn answer(
         &self,
         handle: Arc<ReplicaHandle>,
@@ -130,8 +130,8 @@ async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
     }
 }
 
-/// Only requests for the state need the core thread, and the result is `None` if that thread does
-/// not answer.
+/// Builds the answer to `ask`. Only requests for the state need the core thread, and the result is
+/// `None` if that thread does not answer.
 async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
     let (reader, here) = (Committed(handle.store()), handle.node().shard);
     match ask {

@@ -97,7 +97,8 @@ impl Paths {
         Ok(schema::StatePartsReply { parts: parts.map(|parts| HexBytes(parts.to_bytes())) })
     }
 
-    /// Returns `None` if nothing is proven yet, or the proven cut is no longer in memory.
+    /// Builds the light proof of an account. Returns `None` if nothing is proven yet, or the proven
+    /// cut is no longer in memory.
     async fn light_account(&self, address: Address) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
@@ -109,7 +110,8 @@ impl Paths {
         Some([file, path].concat())
     }
 
-    /// Returns `None` if nothing is proven yet, or the state of the proven cut is no longer known.
+    /// Builds the light proof of a value in an object's state. Returns `None` if nothing is proven
+    /// yet, or the state of the proven cut is no longer known.
     async fn light_object(&self, object: Address, key: Vec<u8>) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
         let (file, place, epoch) =

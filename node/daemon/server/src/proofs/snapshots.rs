@@ -61,7 +61,8 @@ fn part(summary: &Summary) -> schema::Part {
     }
 }
 
-/// A single shard is refused, unless it is the whole network.
+/// Returns the triangle that a request names, by default the whole network. A single shard is
+/// refused, unless it is the whole network.
 fn requested_triangle(
     params: &schema::GlobalCutQuery,
     level: u8,

@@ -30,7 +30,8 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-/// This file contains replies of `smt_getTriangleProof`, from the `Step` up to the root.
+/// The name of the proofs' file in the state directory. The file contains replies of
+/// `smt_getTriangleProof`, from the `Step` up to the root.
 const FILE: &str = "proven.json";
 /// The maximum size of the proofs' file, in bytes. In a network with the most levels, the file has
 /// about 80 KB.
@@ -54,8 +55,8 @@ fn without_proofs() -> RpcError {
     RpcError::new(ErrorKind::NotAvailable, "this network runs without proofs")
 }
 
-/// The error is `NotYet` if a retry can succeed: the proof's round has not ended yet, or a proof
-/// below it is still missing here.
+/// Converts the reason for refusing a proof into an RPC error. The error is `NotYet` if a retry can
+/// succeed: the proof's round has not ended yet, or a proof below it is still missing here.
 fn refused(refusal: Refusal) -> RpcError {
     let is_temporary = matches!(refusal, Refusal::Future(_) | Refusal::Path(_));
     RpcError::new(

@@ -77,7 +77,7 @@ pub(super) fn logged_in() -> Result<Address, RpcError> {
     context::viewer().ok_or_else(|| RpcError::new(ErrorKind::LoginRequired, text))
 }
 
-/// Built-in objects have no owner, so everybody is refused.
+/// Refuses every viewer except `owner`. Built-in objects have no owner, so everybody is refused.
 pub(crate) fn check_owner(owner: Option<Address>) -> Result<(), RpcError> {
     let text = match owner {
         None => {

@@ -135,7 +135,8 @@ impl Monitor {
         })
     }
 
-    /// `evidence` is this replica's count of proven misbehaviour in the committee.
+    /// Summarises the shard's health, and its load in the last complete step. `evidence` is this
+    /// replica's count of proven misbehaviour in the committee.
     fn shard_status(&self, live: &LiveObjects, evidence: usize, now_us: u64) -> ShardStatus {
         let (recent, last_us) = (&self.node.handle.events.recent, now_us.saturating_sub(STEP_US));
         let operations = recent.operations().step(last_us);

@@ -51,7 +51,8 @@ pub(crate) async fn log(status: Arc<Status>) {
 }
 
 impl Logged {
-    /// Temporary connections, which are made only for a query, are ignored.
+    /// Logs new and lost connections to the replicas that this node stays connected to. Temporary
+    /// connections, which are made only for a query, are ignored.
     fn log_peers(&mut self, status: &Status) {
         let (view, node) = (&status.node.view, status.node.id());
         let partners = view.network.partners(node);

@@ -22,9 +22,9 @@ impl GenesisFile {
         GenesisFile { node, proofs, file: OnceLock::new() }
     }
 
-    /// Without `offset`, the reply lists the committees of one triangle, and includes the genesis
-    /// file if it is short. With `offset`, the reply has the part of the file that starts there
-    /// instead.
+    /// Describes the genesis. Without `offset`, the reply lists the committees of one triangle, and
+    /// includes the genesis file if it is short. With `offset`, the reply has the part of the file
+    /// that starts there instead.
     pub(crate) async fn get_genesis(
         &self,
         params: schema::GenesisQuery,

@@ -41,8 +41,8 @@ impl Committee {
         Ok(schema::StoreCopied { archive: archive.map(|dir| dir.display().to_string()) })
     }
 
-    /// A seat's operator is named only while the seat has its original keys, because the names date
-    /// from genesis.
+    /// Lists the committee's seats and the pending changes. A seat's operator is named only while
+    /// the seat has its original keys, because the names date from genesis.
     pub(crate) async fn get_seats(&self, _: schema::Empty) -> Result<Seats, RpcError> {
         // Read this node's own approvals first and the replicas' reports second. The command that
         // withdraws an approval waits until it is gone from both. In the opposite order, the
@@ -133,7 +133,8 @@ impl Committee {
     }
 }
 
-/// `get_seats` fills in the other fields.
+/// Describes the seat `index`, whose current keys are `keys`: since when it has them, its former
+/// keys, and the changes that its newest report approves. `get_seats` fills in the other fields.
 fn describe_seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys) -> Seat {
     let (mut former, mut since) = (Vec::new(), 0);
     for committee in replica.succession().committees() {

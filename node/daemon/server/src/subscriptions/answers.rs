@@ -51,8 +51,9 @@ const TICK: Duration = Duration::from_secs(1);
 /// The temporary errors after which a watch retries its getter instead of ending.
 const BUSY: [ErrorKind; 3] = [ErrorKind::Overloaded, ErrorKind::RateLimited, ErrorKind::Timeout];
 
-/// If runs have been refused for this many subscribers, the node itself is probably too busy. The
-/// watch then tries only one more subscriber per `TICK`.
+/// Each run of a watch is charged to one of its subscribers. If runs have been refused for this
+/// many subscribers, the node itself is probably too busy. The watch then tries only one more
+/// subscriber per `TICK`.
 const REFUSED_MAX: usize = 8;
 
 /// The length in bytes up to which two answers are diffed directly. Longer ones are diffed on a
@@ -282,7 +283,7 @@ impl Answers {
     }
 }
 
-/// Errors are compared without the ordinal that they name.
+/// Whether two outcomes are equal. Errors are compared without the ordinal that they name.
 fn is_same<T: PartialEq>(old: &Result<T, RpcError>, new: &Result<T, RpcError>) -> bool {
     let [old, new] = [old, new].map(|outcome| {
         outcome.as_ref().map_err(|error| (error.kind, &error.message, error.details.get("refusal")))

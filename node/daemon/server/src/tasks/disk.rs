@@ -29,8 +29,8 @@ impl DiskWatch {
         Some(self.disk_free_bytes.load(Ordering::Relaxed)).filter(|free| *free != u64::MAX)
     }
 
-    /// Logs an error only when the space drops below `DISK_FREE_BYTES_MIN`, and not again while it
-    /// stays there.
+    /// Records the free space of the disk that contains `dir`. Logs an error only when the space
+    /// drops below `DISK_FREE_BYTES_MIN`, and not again while it stays there.
     fn check_free_space(&self, dir: &Path) {
         let free = free_bytes(dir);
         let before = self.disk_free_bytes.swap(free.unwrap_or(u64::MAX), Ordering::Relaxed);

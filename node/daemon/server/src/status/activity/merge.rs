@@ -40,14 +40,16 @@ pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
     all
 }
 
-/// Also drops oversized rows, which only a faulty replica sends.
+/// Keeps the `LISTED_MAX` rows with the greatest keys, in descending order. Also drops oversized
+/// rows, which only a faulty replica sends.
 fn keep_greatest<T: serde::Serialize, K: Ord>(rows: &mut Vec<T>, key: impl Fn(&T) -> K) {
     rows.sort_by_key(|row| Reverse(key(row)));
     rows.truncate(LISTED_MAX);
     rows.retain(|row| serde_json::to_vec(row).is_ok_and(|json| json.len() <= ROW_BYTES_MAX));
 }
 
-/// The mean times to finality are weighted by `timed`, the number of payments that were measured.
+/// Adds `step` to `sum`, which covers the same five seconds. The mean times to finality are
+/// weighted by `timed`, the number of payments that were measured.
 fn add(sum: &mut ActivityStep, step: &ActivityStep) {
     let total_us = |step: &ActivityStep| {
         step.final_mean_us.map_or(0, |mean| mean.0.saturating_mul(step.timed.0))
