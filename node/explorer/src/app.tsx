@@ -85,10 +85,7 @@ function View({
 
 /**
  * Renders the whole page. It polls the node's info, and provides all components with the network's
- * parameters from the genesis file, such as the currency. `Shell` is the header and footer, and
- * `Boundary` shows an error page if the view crashes. `ProofChip` shows whether the newest
- * recursive proof is verified, and `TrustAlerts` warns of an unusual endpoint, a wrong genesis or
- * an invalid proof.
+ * parameters from the genesis file, such as the currency.
  */
 function App() {
   const route = useRoute();

@@ -15,7 +15,6 @@ export const LEAST_GAS = 2n * CALL_GAS;
 /** The approximate cost of a chat message. Estimates use it when they have no past calls. */
 export const SIMPLE_CALL_GAS = 190_000n;
 
-/** The gas of an object or a key. */
 interface GasInfo {
   /** The address that owns this gas. An object created by an object uses its creator's gas. */
   sponsor: string;

@@ -49,7 +49,6 @@ export function readStored(name: string): string | undefined {
   }
 }
 
-/** Whether the WebSocket is connected, or `undefined` before its first connection. */
 const connected = new Signal<boolean | undefined>(undefined);
 /** The WebSocket connection that all views share. */
 export const connection = new Connection(endpoint, {
@@ -171,7 +170,6 @@ export function useAsked<T>(
 export const useReply = <T>(method: string, params: object = {}, everyMs?: number): Reply<T> =>
   useAsked(() => call<T>(method, params), JSON.stringify([method, params]), everyMs);
 
-/** The connections that `signingConnection` has opened, by genesis hash. */
 const connections = new Map<string, Connection>();
 
 /**

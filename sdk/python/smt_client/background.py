@@ -42,7 +42,6 @@ def run(work: Coroutine[Any, Any, _T]) -> _T:
 
 
 def _loop() -> asyncio.AbstractEventLoop:
-    """Returns this process's event loop, and starts its thread on first use."""
     # This uses no lock, because a fork could leave the lock held in the child. Instead, the thread
     # that appends its loop first wins.
     if not _loops:

@@ -10,9 +10,6 @@ available. That proves nothing: the signed call stays valid until it expires.
 
 This module also tracks the highest ordinal seen for each object. Reads send that ordinal along, so
 that a lagging replica cannot answer from an older state.
-
-`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
-`Endpoints.repeat` retries an attempt with backoff and failover.
 """
 
 import asyncio
@@ -321,8 +318,6 @@ class Calls:
         return SmtError(ran.outcome, text, details=details, final=True, refused=refused)
 
     async def _new_lane(self, address: Address, deadline: Deadline) -> _Lane:
-        """Creates a lane with a random number, and fetches the shard's time for its expiries."""
-
         async def attempt() -> float:
             return (await self._endpoints.ask("smt_getTime", object=address)).number(
                 "time_us"

@@ -281,7 +281,6 @@ class Channel:
                     self._send("smt_nodeInfo", {}, None).add_done_callback(observe)
 
     async def _write(self) -> None:
-        """Sends the queued requests until the channel closes."""
         try:
             while True:
                 await self._socket.send(await self._outbox.get())
@@ -289,7 +288,6 @@ class Channel:
             self._lost()
 
     async def _read(self) -> None:
-        """Handles incoming messages until the channel closes."""
         try:
             while True:
                 self._receive(await self._socket.recv())

@@ -1,7 +1,6 @@
 """Tracks a shard's committees from genesis on, and verifies the snapshot headers that they sign.
 
-The verifiers of receipts and proofs use this module to decide whose signatures count. A failed
-check raises `Unproven`. `docs/reference/formats.md` specifies the bytes.
+A failed check raises `Unproven`. `docs/reference/formats.md` specifies the bytes.
 
 A replica signs each header twice: with ed25519, and with a BabyJubJub key for the circuits. Its
 vote counts only if both signatures verify.

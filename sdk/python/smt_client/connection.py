@@ -3,10 +3,6 @@
 Wallets and clients of shared objects are built on a connection. The class mostly delegates:
 `Endpoints` does transport, retries and failover, `Calls` signs and submits operations, and
 `Registry` manages programs and objects. `Connection` in `blocking.py` is the blocking version.
-
-`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
-`Endpoints.repeat` retries an attempt with backoff and failover. `Endpoints.insist` retries one
-request in that way, and parses its reply with the given function.
 """
 
 from collections.abc import Sequence

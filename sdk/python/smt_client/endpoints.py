@@ -1,17 +1,14 @@
 """The transport under a connection: retries, timeouts, and failover between endpoints.
 
-`Endpoints` keeps one *channel*, a WebSocket, open to one of the URLs that the user has given. If
-that endpoint fails, it moves to the next URL, round-robin. It also fetches the network's genesis
-file and verifies it against the user's genesis hash.
+`Endpoints` keeps one `Channel` open to one of the URLs that the user has given. If that endpoint
+fails, it moves to the next URL, round-robin. It also fetches the network's genesis file and
+verifies it against the user's genesis hash.
 
 The rest of the library typically enters `within(deadline)`, which enforces the timeout, and there
 calls `repeat` with a function that makes one attempt.
 
 Each event loop has its own channel, in a `Session`. A forked process has a new loop, so it never
 touches its parent's channel.
-
-An `SmtError` has `from_node` set if an endpoint has reported it. The third argument of its
-constructor tells whether it is retryable.
 """
 
 import asyncio
@@ -563,7 +560,6 @@ def _end_sessions(sessions: dict[asyncio.AbstractEventLoop, Session]) -> None:
 
 
 def _websocket_url(url: object) -> str:
-    """Validates an endpoint's URL, and converts http to ws and https to wss."""
     with contextlib.suppress(InvalidURI, ValueError):
         if isinstance(url, str):
             # A user without a password is a token, which `websockets` takes only with a colon.

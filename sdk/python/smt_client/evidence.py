@@ -6,9 +6,7 @@ attempt, and leaves retries to its caller.
 An object responds to each payment that it receives with exactly one *reply*: a credit back to the
 payer that carries the object's answer or refusal. A reply is represented as a `Payment` too.
 
-The class `Reply` is unrelated: it wraps an endpoint's JSON response. `need` raises `Unproven`
-unless its condition holds. A shard's *succession* is its verified chain of committees. Its method
-`follow` verifies and adds hand-overs, and `check_header` verifies a header's signatures.
+The class `Reply` is unrelated: it wraps an endpoint's JSON response.
 """
 
 import contextlib

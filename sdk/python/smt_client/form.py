@@ -77,7 +77,6 @@ def _no_variant(value: Any, names: Sequence[str]) -> SmtError:
 
 
 def _need(value: Any, fits: builtins.bool, what: str) -> Any:
-    """Returns `value` if `fits` is true. Otherwise raises an error that `what` was expected."""
     if not fits:
         raise invalid(f"{what} is needed, not {_described(value)}")
     return value
@@ -95,7 +94,6 @@ def _plain(fits: Callable[[Any], builtins.bool], what: str) -> Form[Any]:
 
 
 def _integer(low: int, end: int) -> Form[int]:
-    """Returns the form of the integers from `low` to `end - 1`."""
     return _plain(
         lambda value: type(value) is int and low <= value < end,
         f"a whole number from {low} to {end - 1}",
@@ -147,7 +145,6 @@ def _is_text(value: Any) -> builtins.bool:
 
 
 def _float(value: Any, _: str) -> builtins.bytes:
-    """Encodes a number as a 64-bit CBOR float."""
     # cbor2 would use a shorter encoding for infinity and NaN. Programs accept only eight bytes, and
     # only one bit pattern for NaN.
     _need(value, isinstance(value, float) or type(value) is int and abs(value) <= 2**53, "a float")
@@ -165,13 +162,11 @@ def _single(value: Any, prefix: str) -> builtins.bytes:
 
 
 def _items(value: Any, count: int | None = None) -> builtins.list[Any]:
-    """Returns the items of a list or tuple, and checks their number if `count` is given."""
     _need(value, isinstance(value, (builtins.list, builtins.tuple)), "a list")
     return [*_need(value, count in (None, len(value)), f"a list of {count}")]
 
 
 def _array(items: Sequence[builtins.bytes]) -> builtins.bytes:
-    """Joins encoded items into a CBOR array."""
     # An array's header is encoded like its length as an integer, but with major type 4.
     head = cbor2.dumps(len(items))
     return builtins.bytes([head[0] | 0x80]) + head[1:] + b"".join(items)

@@ -5,10 +5,6 @@ that list unverified. The other two verify a receipt for each. All receipts come
 own shard, so no other shard can hold a stream up.
 
 A *cursor* is a hex string that marks a position in the list. Later entries have greater cursors.
-
-`Endpoints.within` interrupts its block at the deadline. `Endpoints.ask` sends a request once, and
-`Endpoints.insist` retries it and parses its reply with the given function. `Retry.back_off` sleeps
-after a failure and may move to the next endpoint, so a new `Retry` resets the backoff.
 """
 
 import asyncio
@@ -206,7 +202,6 @@ async def _network(endpoints: Endpoints) -> Network:
 
 
 def _explained(error: SmtError) -> SmtError:
-    """Adds advice for the user to a `pruned` error, and returns other errors unchanged."""
     if error.kind != "pruned":
         return error
     advice = 'Use a node with an archive, or pass "oldest" as `after` to accept a part'
@@ -278,14 +273,12 @@ async def _credit(
 
 
 def _entries(reply: Reply) -> list[HistoryEntry]:
-    """Parses the entries of one page."""
     if len(entries := reply.parts("entries")) > PAGE_ENTRIES_MAX:
         raise bad_reply("the page is too long")
     return [_entry(entry) for entry in entries]
 
 
 def _entry(entry: Reply) -> HistoryEntry:
-    """Parses one entry, or raises `bad_reply` if it is malformed."""
     if entry.text("direction") not in ("in", "out"):
         raise bad_reply("an entry has no direction")
     return HistoryEntry(

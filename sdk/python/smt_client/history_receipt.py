@@ -5,7 +5,7 @@ history receipt proves such a credit instead. It can also prove a signed payment
 
 The receipt has a certified header, the hand-overs that lead to its committee, a `SlotProof`, and
 the *record*: the credit or the payment itself. The `SlotProof` leads from the header to a leaf of
-one cut's *transaction trie*, which lists what that cut contains.
+one cut's transaction trie.
 """
 
 import dataclasses

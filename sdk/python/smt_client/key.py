@@ -1,6 +1,6 @@
 """Ed25519 keys and signatures, hashing, and the conversion of addresses to and from text.
 
-Applications use `Key`, or implement `Signer`. The functions serve the rest of the library.
+Applications use `Key`, or implement `Signer`.
 """
 
 import asyncio
@@ -151,7 +151,6 @@ def is_signed(public_key: bytes, message: bytes, signed: bytes) -> bool:
 
 
 def _times_eight(point: bytes) -> bytes:
-    """Multiplies a curve point by the cofactor 8."""
     for _ in range(3):
         point = bindings.crypto_core_ed25519_add(point, point)
     return point

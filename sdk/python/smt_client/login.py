@@ -1,8 +1,7 @@
 """Logs a key in at an endpoint, for requests whose answer depends on who is asking.
 
 By default, a key logs in only after the endpoint has rejected a request for lack of a login. The
-login is then cached on the `Channel`, the WebSocket to that endpoint, and is attached to the key's
-later requests.
+login is then cached on the `Channel`, and is attached to the key's later requests.
 
 An endpoint cannot misuse a login. Its signature has its own domain, so it cannot pass for a payment
 or an operation. It also names the host that we dialled, so other hosts reject it.
@@ -86,12 +85,10 @@ class Authenticator:
 
 
 def _is_about_login(error: SmtError) -> bool:
-    """Returns whether the node, as opposed to an object's program, demands a new login."""
     return error.kind in _LOGIN_ERRORS and not error.refused
 
 
 async def _log_in(channel: Channel, signer: Signer, key: bytes, network: Network) -> str:
-    """Fetches a challenge from the endpoint, signs it, and returns the login in hex."""
     challenge, host = (
         Reply(await channel.call("smt_getChallenge", {})).hex("challenge", CHALLENGE_BYTES),
         channel.host.encode(),

@@ -2,7 +2,7 @@
 
 A connection checks the file with `genesis_hash` and then builds a `Network`, on which all signing
 and verifying in this library relies. Nothing here contacts a node. `docs/reference/formats.md`
-specifies the bytes, and a failed `need` raises `Unproven`.
+specifies the bytes, and a failed check raises `Unproven`.
 """
 
 import itertools
@@ -60,7 +60,6 @@ class Ancestor(NamedTuple):
 
 
 def _read_ancestors(reader: Reader) -> list[Ancestor]:
-    """Reads the section that a genesis file has if it restarts an earlier network."""
     _tag, ancestors = reader.take(1), []
     for _ in range(reader.number(4)):
         number, hash = reader.number(4), reader.take(32).hex()

@@ -5,14 +5,8 @@ method for each method of the program. Those methods call `ask`, `change` or `ch
 
 Reads never go back in time. The connection remembers the highest ordinal that it has seen for each
 object, and a replica with an older state counts as *behind*. Ordinals are not verified, though, so
-a lying endpoint could make every honest replica seem to be behind. The remedy is a *confirmed*
-read, which reflects all operations answered before it. Its ordinal replaces the remembered one.
-
-`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
-`Endpoints.repeat` retries an attempt with backoff and failover. `Endpoints.insist` retries one
-request in that way, and parses its reply with the given function. A call such as
-`t.u64.read(value, "")` only validates a value. Its second argument is an address prefix, which only
-addresses need.
+a lying endpoint could make every honest replica seem to be behind. The remedy is a confirmed read,
+which reflects all operations answered before it. Its ordinal replaces the remembered one.
 """
 
 import contextlib
@@ -375,7 +369,6 @@ class AsyncSharedObject:
         return self._signer
 
     def _encode(self, method: int, form: Form[Any], values: Sequence[Any]) -> bytes:
-        """Validates a method's id and arguments, and returns the arguments as CBOR."""
         t.u32.read(method, "")
         return check_length(form.write(values, self._prefix))
 
@@ -459,7 +452,6 @@ class AsyncAnswer(Generic[_T]):
         return self._form.decode(answer, self._prefix)
 
     async def _read_once(self, is_confirmed: bool) -> bytes:
-        """Sends one read request, records its ordinal, and returns the answer as CBOR."""
         # A confirmed read replaces the remembered ordinal, whereas any other can only raise it.
         note_ordinal = (
             self._calls.begin_confirmed_read(self._address)

@@ -1,10 +1,6 @@
 """The items that the streams `operations` and `events` of a shared object yield, and their parsers.
 
 They describe operations that have run. The data comes from the endpoint and is not verified.
-
-The accessors of `Reply` validate a JSON field, or raise `bad_reply`. `number` reads a u64 from a
-decimal string, with an optional default, and `count` reads a u32. `hex` reads bytes, optionally of
-a given length, and `parts` reads a list of nested objects.
 """
 
 from dataclasses import dataclass
@@ -113,7 +109,6 @@ def read_operation(record: Reply) -> Operation:
 
 
 def _emitted(event: Reply) -> Emitted:
-    """Parses one of an operation's `events`, tolerating malformed CBOR in its value."""
     cbor = event.hex("value")
     try:
         # The empty string is the address prefix, which an untyped value does not need.
@@ -124,7 +119,6 @@ def _emitted(event: Reply) -> Emitted:
 
 
 def _sent(sent: Reply) -> Sent:
-    """Parses one element of an operation's list `sent`."""
     method = sent.count("method") if sent.has("method") else None
     return Sent(
         sent.hex("id", 32).hex(),

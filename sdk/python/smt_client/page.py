@@ -1,7 +1,7 @@
 """Lets applications iterate over a getter that returns a long list one page at a time.
 
-Such a getter accepts a `PageRange`. It returns a page with some of the list's items, the *rows*,
-and an opaque cursor from which the next page continues.
+Such a getter accepts a `PageRange`. It returns a page with some of the list's items, and an opaque
+cursor from which the next page continues.
 """
 
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
@@ -76,7 +76,6 @@ async def async_rows(
 
 
 def _first(size: int) -> PageRange:
-    """Validates the page size, and returns the range of the first page."""
     if type(size) is not int or size < 1:
         raise invalid("the size of a page is a whole number, and at least 1")
     return PageRange(limit=size)

@@ -6,8 +6,7 @@ sequence of steps, each of which appends bytes to the new answer:
 - `COPY`, an offset (u32) and a length (u32): append that range of the old answer.
 - `INSERT`, a length (u32) and that many bytes: append those bytes.
 
-Numbers are big-endian. `channel.py` uses this module, and `docs/reference/rpc-methods.md` has the
-specification.
+Numbers are big-endian. `docs/reference/rpc-methods.md` has the specification.
 """
 
 from .error import bad_reply

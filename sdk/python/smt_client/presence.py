@@ -4,15 +4,10 @@ The client calls the object's built-in method `join` with a random session id. T
 for a limited time, the *lease*, or until the client calls `leave` with the same id.
 
 A client that crashes cannot call `leave`. So before it joins, it signs a `leave` and deposits it
-with the node as a *will*. The node submits the will when the *channel*, the client's WebSocket,
-closes.
+with the node as a *will*. The node submits the will when the client's `Channel` closes.
 
 A background task renews the lease, and also the will, which expires like any signed call. A session
 id is tied to one channel, so after a reconnect the task joins with a new id.
-
-`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
-`Endpoints.repeat` retries an attempt with backoff and failover. `Calls.operate` signs a call, and
-resubmits it until its outcome is known.
 """
 
 import asyncio
@@ -32,7 +27,6 @@ from .form import Form
 from .object import AsyncSharedObject
 
 _T = TypeVar("_T")
-#: The method ids of `join` and `leave`.
 _JOIN, _LEAVE = 0xFFFF_FF01, 0xFFFF_FF02
 #: The time between renewals, which is a third of the lease.
 RENEWAL_SECONDS = 20
@@ -215,7 +209,6 @@ class AsyncPresenceSession(Generic[_T]):
                 await will.channel.call("smt_setWill", {"name": str(will.session)})
 
     async def _call(self, method: int, arguments: bytes, deadline: Deadline) -> None:
-        """Calls `join` or `leave` on the object."""
         await self._client._calls.operate(self._call_of(method, arguments), deadline)
 
     def _call_of(self, method: int, arguments: bytes) -> Call:

@@ -23,7 +23,6 @@ from .key import digest
 _TRITS = 162
 #: The maximum number of trits that one node skips.
 _SKIP_MAX = 105
-#: The hash of an empty subtree.
 _EMPTY = bytes(32)
 #: The flags of a node at which the path goes to child 2. Children 0 and 1 fill BLAKE3's first
 #: block, so the proof saves space by giving only the *midstate*, the chaining value after that
@@ -202,5 +201,4 @@ def _hash_from_midstate(midstate: bytes, block: bytes) -> bytes:
 
 
 def _rotate(word: int, bits: int) -> int:
-    """Rotates a 32-bit word to the right."""
     return (word >> bits | word << 32 - bits) % 2**32

@@ -1,11 +1,6 @@
 """Calls the registry to publish programs, create objects, change their owners and give them gas.
 
-`AsyncConnection` delegates these tasks to this module. Each shard has its own registry, which
-manages only that shard's programs and objects.
-
-`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
-`Endpoints.repeat` retries an attempt with backoff and failover. `Calls.operate` signs a call, and
-resubmits it until its outcome is known.
+Each shard has its own registry, which manages only that shard's programs and objects.
 """
 
 import contextlib
@@ -25,12 +20,10 @@ MODULE_BYTES_MAX = 512 << 10
 #: A module is uploaded in parts of this size, so that each part fits into one operation.
 PART_BYTES = 64_000
 FUEL_MAX = 60_000_000
-#: The ids of the registry's methods.
 _UPLOAD, _PUBLISH, _CREATE, _HAND_OVER, _GIVE_GAS = 1, 2, 3, 12, 13
 _BUY_STORAGE = (
     "; buy storage for the signer's key with `wallet.buy_storage` or `smt-node object fund`"
 )
-#: Advice that is appended to an error's message, by the error's kind.
 _ADVICE = {
     "no_gas": "; in code, buy gas for the signer's key with `wallet.buy_gas`",
     "state_full": _BUY_STORAGE,

@@ -14,7 +14,6 @@ from .key import Address, split_address
 _T = TypeVar("_T")
 #: Each text in an endpoint's error is truncated to this length.
 TEXT_CHARACTERS_MAX = 2000
-#: The maximum number of an error's details that are kept.
 _DETAILS_MAX = 32
 
 

@@ -171,7 +171,6 @@ class Sender:
             raise SmtError("not_yet", "this replica has not applied the last payment yet", True)
 
     def _check_funds(self, requests: Sequence[Request], balance: int) -> None:
-        """Fails all requests that are due, unless `balance` covers them with their fees."""
         due = _due(requests)
         amount, fees = sum(request.terms.amount for request in due), len(due) * self.network.fee
         if balance < amount + fees:

@@ -114,7 +114,6 @@ class AsyncStream(Generic[_T]):
         await self._source.aclose()
 
     def _report(self, error: SmtError) -> None:
-        """Passes an error to the callback `failed`, or raises it if there is no callback."""
         if self._failed is None:
             raise error
         self._failed(error)

@@ -7,7 +7,6 @@ from .error import SmtError
 from .key import Signer
 from .reply import Reply
 
-#: The pause between two requests for a trace.
 _PAUSE_SECONDS = 0.4
 
 

@@ -2,14 +2,6 @@
 
 The wallet validates its arguments, and has `Sender` find or make a verified receipt for each id. It
 then compares that payment with the one that was asked for, and waits for a later stage if needed.
-
-An object responds to a payment with a *reply*, which has its answer or its refusal.
-
-`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
-`Endpoints.repeat` retries an attempt with backoff and failover. `Endpoints.insist` retries one
-request in that way, and parses its reply with the given function. Calls such as
-`t.u64.read(value, "")` and `t.choice(…).write(value, "")` only validate a value, and raise
-`invalid_value`. Their second argument is an address prefix, which these types ignore.
 """
 
 import asyncio
@@ -374,7 +366,6 @@ class AsyncWallet:
             raise
 
     def _requests(self, payouts: Iterable[Payout], sender: Sender) -> list[Request]:
-        """Validates the payouts, and returns their requests in order."""
         if not isinstance(payouts, Iterable):
             raise invalid("`pay_many` takes a list of `Payout`")
         requests: dict[object, Request] = {}
@@ -506,7 +497,6 @@ def _unwrap(result: Payment | SmtError | None) -> Payment:
 
 
 def _prefix(info: Reply) -> str:
-    """Returns the address prefix in a reply to `smt_nodeInfo`."""
     if (prefix := info.text("address_prefix")) not in PREFIXES:
         raise bad_reply("it names an unknown prefix")
     return prefix

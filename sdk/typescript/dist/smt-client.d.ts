@@ -287,7 +287,6 @@ interface Form<T> {
     write(value: T, prefix: string): Plain;
     read(plain: Plain, prefix: string): T;
 }
-/** Returns the form of a byte string, which must have `length` bytes if that is given. */
 declare const byteArray: (length?: number) => Form<Uint8Array>;
 /** The forms of a variant's fields: by name, or in an array if they are unnamed. */
 type Fields = Form<any>[] | Record<string, Form<any>>;

@@ -18,11 +18,6 @@
 //
 // This file also tracks the highest ordinal seen for each object, so that reads never go back in
 // time.
-//
-// `new Deadline(options, ms)` ends after the user's timeout. If none is set, it ends after `ms`,
-// which defaults to `PATIENCE_MS` (30 seconds). `Link.until` awaits a promise, but fails at the
-// deadline or when the connection closes. `FORGOTTEN` lists the errors of an endpoint that no
-// longer has a call's outcome.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, randomBytes } from "@noble/hashes/utils.js";
 import { encode, type Plain } from "./cbor.js";
@@ -96,7 +91,6 @@ interface Draft extends Invocation {
   decided?: ((decision: Decision) => void) | undefined;
 }
 
-/** A signed call. */
 interface SignedCall extends CallId {
   /** The hash of this attempt, in hex. */
   hash: string;
@@ -131,7 +125,6 @@ interface CallQueue {
 }
 
 const DOMAIN = "smt 2026-12-22 operation";
-/** The maximum number of calls in flight in one lane. */
 const IN_FLIGHT_MAX = 64;
 /** The time from signing a call without an id until it expires. */
 const CALL_LIFETIME_MS = 120_000;
@@ -464,11 +457,9 @@ export function outcomeOf(
   return provenOutcome(call, ran, message);
 }
 
-/** Returns the index of the shard that has a call's object. */
 const homeOf = ({ object }: Unsigned, { address_prefix, level }: Network): number =>
   shardOf(addressBytes(object, address_prefix), level);
 
-/** Returns whether the signer's gas pays for a call. */
 const callerPays = (unsigned: Unsigned, network: Network): boolean =>
   unsigned.payer === "caller" ||
   equalBytes(addressBytes(unsigned.object), network.registry(homeOf(unsigned, network)));

@@ -1,6 +1,4 @@
-// Verifies that a snapshot header from an endpoint is certified by its shard's committee. The
-// connection does this before it believes a header's time, and the explorer before it checks a
-// proof against the header.
+// Verifies that a snapshot header from an endpoint is certified by its shard's committee.
 import { HAND_OVERS_MAX, type Header, readHandOver, readHeader, shardWord } from "./committee.js";
 import type { Endpoints } from "./distrust.js";
 import type { Network } from "./network.js";

@@ -18,7 +18,6 @@ import { u64Field } from "./reply.js";
 import { idAt } from "./request.js";
 import { Deadline, shared } from "./wait.js";
 
-/** How long a measurement is reused. */
 const REUSE_MS = 60_000;
 /** How long `newId` waits for a header before it relies on the device's clock alone. */
 const HEADER_WAIT_MS = 2_000;

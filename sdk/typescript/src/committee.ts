@@ -22,7 +22,6 @@ export const HAND_OVERS_MAX = 256;
 export const RECORD_BYTES = 192;
 /** The maximum number of levels in the hierarchy of triangles. */
 export const LEVEL_MAX = 9;
-/** How many verified headers a committee remembers. */
 const CERTIFIED_MAX = 64;
 
 /** Returns the index of an address's shard, in a network of `3 ** level` shards. */

@@ -442,7 +442,6 @@ export class Connection {
   }
 }
 
-/** Converts an endpoint's URL to a WebSocket URL. Throws `invalid_value` if it is invalid. */
 function socketUrl(endpoint: string): string {
   try {
     const url = new URL(endpoint);

@@ -1,5 +1,4 @@
 // Downloads a large genesis file in parts, and resumes after a lost connection or a timeout.
-// `Connection` and the explorer use it.
 import { concatBytes } from "@noble/hashes/utils.js";
 import { bytesOf, verifying } from "./reader.js";
 

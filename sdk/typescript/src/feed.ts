@@ -77,14 +77,12 @@ export class Feed<T> {
     this.#unsubscribe();
   }
 
-  /** Delivers an answer, and cancels the scheduled probe if the answer is new enough. */
   #receive(value: T, ordinal: bigint): void {
     this.#last = { value, ordinal };
     this.catchUp(this.#wanted);
     this.#show(value, ordinal);
   }
 
-  /** Opens a second subscription, delivers its first answer, and closes it again. */
   #probe(): void {
     this.#timer = undefined;
     this.#wanted = 0n;

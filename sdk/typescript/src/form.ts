@@ -39,7 +39,6 @@ function need<T>(value: unknown, fits: boolean, what: string): T {
   return value as T;
 }
 
-/** Returns `value` if it is an array, with `length` items if that is given. Otherwise throws. */
 const array = (value: unknown, length?: number) =>
   need<any[]>(
     value,
@@ -58,13 +57,11 @@ function withPath<T>(name: string | number, run: () => T): T {
   }
 }
 
-/** Returns the form of a type that needs no conversion, only a check with `typeof`. */
 const primitive = <T extends Plain>(type: string, what: string): Form<T> => {
   const check = (value: unknown) => need<T>(value, typeof value === type, what);
   return { write: check, read: check };
 };
 
-/** Returns the form of an integer from `min` to `max` that is represented as a `number`. */
 const number = (min: number, max: number): Form<number> => {
   const check = (value: unknown) =>
     need<number>(
@@ -130,11 +127,9 @@ const float = (round: (value: number) => number, what: string): Form<number> => 
   read: (plain) => need(plain, typeof plain === "number", "a number"),
 });
 
-/** Returns `value` if it is a single code point other than a surrogate. Otherwise throws. */
 const character = (value: unknown) =>
   need<string>(value, typeof value === "string" && /^\P{Cs}$/u.test(value), "one character");
 
-/** Converts an array of numbers, a hex string or a `Uint8Array` to bytes. */
 function bytesOf(value: unknown): Uint8Array {
   if (Array.isArray(value))
     return Uint8Array.from(value, (byte, place) => withPath(place, () => t.u8.read(byte, "")));
@@ -148,7 +143,6 @@ function bytesOf(value: unknown): Uint8Array {
   );
 }
 
-/** Returns the form of a byte string, which must have `length` bytes if that is given. */
 const byteArray = (length?: number): Form<Uint8Array> => {
   const check = (bytes: Uint8Array) =>
     need<Uint8Array>(

@@ -138,7 +138,6 @@ type Recorded = Record<"id" | "payer" | "payee", Uint8Array> &
 /** Verifies the receipt's path for a key of the transaction trie, and returns the key's value. */
 type LeafLookup = (key: Uint8Array) => Uint8Array | undefined;
 
-/** Parses a credit, and verifies that it is in the transaction trie. */
 function readCredit(reader: Reader, valueOf: LeafLookup): Recorded {
   // The record's hash includes the tag, which the caller has already read.
   const start = reader.at - 1;

@@ -4,10 +4,6 @@
 //
 // All page through `smt_getAccountHistory`. Here an *entry* is one item of that list, and a
 // *cursor* is a hex string that gives an entry's position. Later entries have greater cursors.
-//
-// `connection.repeat` retries an attempt until the deadline. `distrust` rethrows an endpoint's
-// error or a failed check as retryable, so that another endpoint can be tried. `addressBytes` and
-// `bytesOf` throw on invalid input, and are sometimes called only for that.
 import { shardOf } from "./committee.js";
 import { distrust, type Endpoints, isKind } from "./distrust.js";
 import { badReply, SmtError } from "./error.js";
@@ -364,7 +360,6 @@ async function* follow<T>(
   }
 }
 
-/** Parses and validates the entries in a reply of `smt_getAccountHistory` for this address. */
 function readEntries({ entries }: { entries: any[] }, address: Address): HistoryEntry[] {
   need(Array.isArray(entries) && entries.length <= PAGE_ENTRIES_MAX, "its entries are malformed");
   return entries.map((entry) => {

@@ -7,8 +7,6 @@
 //
 // No message from an endpoint makes an event handler throw. A message that no honest node would
 // send is treated like a failure of the socket.
-//
-// The third argument of `SmtError` says whether the error is retryable.
 import { badReply, SmtError } from "./error.js";
 import { type Frame, readFrame } from "./patch.js";
 import { type Deadline } from "./wait.js";
@@ -31,7 +29,6 @@ export interface LinkListener {
   unusable(error: SmtError): void;
 }
 
-/** A request that is waiting to be sent or answered. */
 interface Request {
   method: string;
   params: object;
@@ -280,7 +277,6 @@ export class Link {
     if (action === "probe") this.request("smt_nodeInfo", {}, observe, () => {});
   }
 
-  /** Moves to the next endpoint, and connects to it after an exponential backoff with jitter. */
   #openNext(): void {
     this.generation++;
     // A round of all endpoints takes no longer than the pause at a single one.
@@ -395,7 +391,6 @@ export class Link {
     this.#socket!.send(request.text);
   }
 
-  /** Removes and returns a pending request, and cancels its timeout. */
   #take(id: number): Request | undefined {
     const request = this.#requests.get(id);
     this.#requests.delete(id);
@@ -425,7 +420,6 @@ export class Link {
 
 const isObject = (value: unknown) => typeof value === "object" && value !== null;
 
-/** Serialises a request. Throws `invalid_value` if JSON cannot represent its parameters. */
 function stringify(request: object): string {
   try {
     return JSON.stringify(request);

@@ -1,5 +1,4 @@
-// Exposes a getter's answer as observable state for a user interface. The React hooks build on it,
-// and other frameworks can use it directly.
+// Exposes a getter's answer as observable state for a user interface.
 import { type SmtError } from "./error.js";
 import { Feed } from "./feed.js";
 import { type Answer } from "./object.js";

@@ -1,8 +1,5 @@
 // Exposes a paginated getter as one observable list for a user interface. The React hook `usePages`
 // builds on it, and other frameworks can use it directly.
-//
-// A `Pager` loads and watches the pages, an `Overlay` applies pending optimistic updates to their
-// rows (the items of the list), and a `Store` notifies the listeners.
 import { type AnswerState } from "./live-answer.js";
 import { Overlay } from "./overlay.js";
 import { type PagedQuery, queryKey } from "./page.js";
@@ -95,7 +92,6 @@ export class LivePages<T> {
     this.#pager.focus(row);
   }
 
-  /** Publishes the current rows and the pager's error to the listeners. */
   #publish(): void {
     const [{ items = FIRST_PAGE.value, hasMore = false, loads = 0 } = {}, { error }] = [
       this.#overlay.value,

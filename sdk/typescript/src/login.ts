@@ -22,7 +22,6 @@ export interface LoginOptions {
   needsLogin?: boolean;
 }
 
-/** The login of one key on one socket. */
 interface Login {
   /** The `Link.generation` that identifies the socket. */
   generation: number;

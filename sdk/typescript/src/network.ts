@@ -35,7 +35,6 @@ export interface Currency {
   decimals: number;
 }
 
-/** Parses and validates the currency in a genesis file. */
 function readCurrency(reader: Reader): Currency {
   const [name, decimals] = [
     String.fromCharCode(...reader.list(12, () => reader.number(1))),
@@ -45,7 +44,6 @@ function readCurrency(reader: Reader): Currency {
   return { name, decimals };
 }
 
-/** Parses an earlier network in the genesis of a restart. */
 function readAncestor(reader: Reader): Ancestor {
   const [network, hash] = [reader.number(4), bytesToHex(reader.take(32))];
   const [fee, level] = [reader.u64(), reader.number(1)];

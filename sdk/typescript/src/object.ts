@@ -7,8 +7,8 @@
 //
 // Reads never go back in time. The connection records the highest ordinal that it has seen for each
 // object, and accepts no answer from an older state. If an endpoint has reported an ordinal that is
-// too high, all replicas seem to be behind. A *confirmed* read (see `Answer.confirmed`) repairs
-// that, because its ordinal replaces the recorded ordinal.
+// too high, all replicas seem to be behind. A confirmed read (see `Answer.confirmed`) repairs that,
+// because its ordinal replaces the recorded ordinal.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Unsigned, unsignedCall } from "./calls.js";
@@ -589,14 +589,12 @@ export class SharedObject {
     );
   }
 
-  /** Validates a method's number and arguments, and encodes them as an unsigned call. */
   #encode<A>(method: number, form: Form<A>, values: A): Unsigned {
     // Encoding checks that `method` is a valid u32. The empty address prefix is not used.
     t.u32.write(method, "");
     return unsignedCall(this.#address, method, form.write(values, addressPrefix(this.#address)));
   }
 
-  /** Decodes CBOR with `form`. Throws `unexpected_answer` with `details` if it does not fit. */
   #decode<T>(form: Form<T>, bytes: Uint8Array, details = {}): T {
     try {
       return form.read(decode(bytes), addressPrefix(this.#address));
@@ -608,7 +606,6 @@ export class SharedObject {
     }
   }
 
-  /** Decodes a value of a stream and passes it to `show`, or passes the error to `failed`. */
   #deliver<T>(
     form: Form<T>,
     bytes: Uint8Array,

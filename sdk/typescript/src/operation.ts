@@ -1,5 +1,5 @@
-// Types and parsers for the operations that an endpoint reports from a shard's log. `SharedObject`
-// and the explorer use them. The parsers throw `bad_reply` on malformed input.
+// Types and parsers for the operations that an endpoint reports from a shard's log. The parsers
+// throw `bad_reply` on malformed input.
 import { decode, type Plain } from "./cbor.js";
 import { badReply, SmtError } from "./error.js";
 import { type Address } from "./form.js";
@@ -121,7 +121,6 @@ function readEmitted(event: unknown): Emitted {
   }
 }
 
-/** Parses one item of an operation's `sent` list. */
 function readSent(sent: any): Sent {
   return {
     id: textField(sent, "id"),

@@ -25,7 +25,6 @@ export interface Bounds {
   last: bigint;
 }
 
-/** The optimistic update of one call. */
 interface Update<T> {
   apply: (value: T) => T;
   /** Versions before this ordinal do not include the call. */
@@ -107,7 +106,6 @@ export class Overlay<T> {
     this.#shown = this.value = undefined;
   }
 
-  /** Recomputes `value` after the updates have changed, and calls `changed`. */
   #refresh(): void {
     this.#advance();
     this.#apply();

@@ -1,5 +1,5 @@
 // Types and helpers for paginated getters. Such a getter, a *query*, returns an ordered list one
-// page at a time, and the items of the list are its *rows*. Applications read a query once with
+// page at a time, and the items of the list are its rows. Applications read a query once with
 // `rows`, or keep it up to date with `LivePages`.
 import { SmtError } from "./error.js";
 import { type Answer } from "./object.js";

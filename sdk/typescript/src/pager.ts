@@ -1,6 +1,6 @@
-// Loads the pages of a paginated getter (a *query*) for `LivePages`, and joins their items (*rows*)
-// into one list. To limit the number of subscriptions, only some pages are *live*, which means
-// watched for changes: the first, the last, and those near the row that the user is looking at.
+// Loads the pages of a query (`page.ts`) for `LivePages`, and joins their rows into one list. To
+// limit the number of subscriptions, only some pages are *live*, which means watched for changes:
+// the first, the last, and those near the row that the user is looking at.
 //
 // A *cursor* is a position in the query's order. Each page covers the cursors (after, until], and
 // begins where the previous page ends. So each row belongs to exactly one page, no matter which
@@ -45,7 +45,6 @@ export interface Listing<T> {
   loads: number;
 }
 
-/** The subscription to a range of rows, if there is one, and its last error. */
 interface Watcher<T> {
   feed?: Feed<Page<T>> | undefined;
   error?: SmtError | undefined;
@@ -161,7 +160,6 @@ export class Pager<T> {
     watcher.feed = new Feed(this.#query(range), received, failed);
   }
 
-  /** Watches the pages that should be live, and no others. */
   #updateWatches(): void {
     // Besides the first and the last page, a window of `width` pages is live. It begins at `first`,
     // and is centred on the focused page as far as the ends of the list allow.
@@ -190,7 +188,6 @@ export class Pager<T> {
     }
   }
 
-  /** Replaces a page's rows with a new answer, and reports the list. */
   #update(page: LoadedPage<T>, items: T[], ordinal: bigint): void {
     const at = this.#pages.indexOf(page);
     const following = this.#pages[at + 1];

@@ -99,7 +99,6 @@ class SessionKeeper {
    * might have crashed without submitting the will.
    */
   #abandoned: bigint | undefined;
-  /** The most recently queued `JOIN` call. */
   #lastJoin = Promise.resolve();
   /** Whether `#lastJoin` is still waiting for the call before it. */
   #isQueued = false;

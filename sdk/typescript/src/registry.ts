@@ -1,8 +1,6 @@
 // Implements the methods of `Connection` that call a shard's registry: publishing programs,
 // creating objects, transferring their ownership and giving them gas. See "The registry" in
 // `docs/reference/formats.md`.
-//
-// Each of them takes several steps, and `overall` makes those steps share the user's timeout.
 import { bytesToHex, isBytes } from "@noble/hashes/utils.js";
 import { unsignedCall } from "./calls.js";
 import { decode, encode, type Plain } from "./cbor.js";
@@ -23,7 +21,6 @@ export interface CreateOptions extends WaitOptions {
   near?: Address | undefined;
 }
 
-/** The numbers of the registry's methods. */
 const [UPLOAD, PUBLISH, CREATE, HAND_OVER, GIVE_GAS] = [1, 2, 3, 12, 13];
 const MODULE_BYTES_MAX = 512 << 10;
 /** A module is uploaded in parts of this size, so that each fits into a call's arguments. */
@@ -128,7 +125,6 @@ export async function giveGas(
   )(GIVE_GAS, holder, amount);
 }
 
-/** Returns whether the endpoint serves a module with the hash `program`. */
 function isPublished(
   connection: Connection,
   program: string,

@@ -7,9 +7,6 @@
 //
 // The endpoint can lie about the seq, the balance and the ids. That can make us sign in vain, but
 // never pay twice, because replicas accept only one payment for each id.
-//
-// `connection.repeat` retries an attempt until the deadline. `distrust` rethrows an endpoint's
-// error or a failed check as retryable, so that another endpoint can be tried.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { distrust, type Endpoints, isKind, unsettled } from "./distrust.js";
 import { badReply, signerError, SmtError } from "./error.js";

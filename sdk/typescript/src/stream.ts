@@ -1,5 +1,5 @@
 // Turns a subscription into a `Stream`, which applications consume with callbacks or with
-// `for await`. `SharedObject` returns streams of answers, operations and events.
+// `for await`.
 import { notify, SmtError } from "./error.js";
 import { Deadline, type WaitOptions } from "./wait.js";
 

@@ -37,7 +37,6 @@ export interface Topic {
   confirmed?: ((ordinal: bigint) => void) | undefined;
 }
 
-/** A topic with the state of its subscription. */
 interface Subscription extends Topic {
   /** The id that the node has assigned on the current socket. */
   id?: string | undefined;
@@ -195,7 +194,6 @@ export class Subscriptions {
     }
   }
 
-  /** Runs `work`, which handles an event, and restarts the subscription if it throws. */
   #restartOnError(subscription: Subscription, work: () => void): void {
     try {
       work();
@@ -249,7 +247,6 @@ export class Subscriptions {
     }
   }
 
-  /** Stops a subscription and starts it again after a pause, perhaps at another endpoint. */
   #restart(subscription: Subscription, cause: SmtError): void {
     this.#stop(subscription);
     // `recover` switches endpoints if that might help, and returns how long to pause.
@@ -280,7 +277,6 @@ export class Subscriptions {
     subscription.id = subscription.answer = undefined;
   }
 
-  /** Asks the node to end the subscription with this id, and ignores the reply. */
   #unsubscribe(subscription: string): void {
     const ignore = () => {};
     // Never queue this for the next socket, where the same id would mean another subscription.

@@ -5,7 +5,6 @@ import { type LoginOptions } from "./login.js";
 import { textField } from "./reply.js";
 import { Deadline, type WaitOptions } from "./wait.js";
 
-/** The pause between two requests for a trace. */
 const PAUSE_MS = 400;
 
 /**

@@ -1,5 +1,5 @@
-// Verifies that a key is present in or absent from a Merkle sum trie. `proof.ts` uses this for
-// accounts, objects' states and transactions. See "Account proof" in `docs/reference/formats.md`.
+// Verifies that a key is present in or absent from a Merkle sum trie. See "Account proof" in
+// `docs/reference/formats.md`.
 //
 // A key is read as a path of trits. An inner node *skips* the trits that all keys below it share,
 // and the next trit selects one of its three children. A proof has one *level* for each inner node

@@ -1,9 +1,5 @@
 // `Wallet`, with which applications make payments. It validates each request, has `Sender` settle
 // it, and compares the payment that has used the request id with what the user has asked for.
-//
-// `connection.repeat` retries an attempt until the deadline. `distrust` rethrows an endpoint's
-// error or a failed check as retryable, so that another endpoint can be tried. The arguments of
-// `SmtError` are its kind, its message, whether it is retryable, details, and a payment's stage.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes, isBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Connection } from "./connection.js";

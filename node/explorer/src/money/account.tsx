@@ -3,10 +3,6 @@
 // The balance has three sources. The *live* state is the newest, but the node reports it without
 // proof. The *signed* state is verified against a certified snapshot header. The *proven* state is
 // verified against a recursive proof, and is usually the oldest.
-//
-// `Claim` renders the verified value `of` with its badge. If that is absent, it renders
-// `otherwise`, marked as only reported by the node. `Statement` renders a sentence about a verified
-// value. `Trouble` shows a request's error, or a placeholder while the request is loading.
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
 import { addressBytes } from "../../../../sdk/typescript/src/index.js";
 import { type NodeInfo } from "../rpc.js";
@@ -33,7 +29,6 @@ import { Claim, ProofDates, Statement, Unproven, Unverified, useProvenAccount } 
 import { Balance, type Balances, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
 
-/** Renders the balance in the newest signed state, or the reason why it is not verified. */
 const SignedState = ({ of: { signed, unverified } }: { of: Balances }) => (
   <Card title="Signed state">
     {signed ? (
@@ -86,7 +81,6 @@ function ProvenState({ address, awaitsSigned }: { address: string; awaitsSigned:
   );
 }
 
-/** Renders an account's key figures, its signed and proven states, and its payments. */
 export function AccountPage({ address, info: { level } }: { address: string; info: NodeInfo }) {
   const balances = useBalances(address);
   const currency = useCurrency();

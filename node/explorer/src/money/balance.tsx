@@ -22,7 +22,6 @@ const EPOCHS_MAX = 4n;
  */
 const POLLS_MAX = 7;
 
-/** The live state of an account that the node does not know. */
 const EMPTY = { balance: "0", next_seq: "0", incoming: [] };
 
 /**
@@ -97,7 +96,6 @@ export function Balance({ of: { live, signed, agree, isContradicted } }: { of: B
   );
 }
 
-/** Renders a warning if the signed state contradicts the node's live figures. */
 export const Contradiction = ({ of: { live, isContradicted } }: { of: Balances }) =>
   live && isContradicted ? (
     <Notice tone="bad">

@@ -1,10 +1,7 @@
 // Decodes and renders the memos of payments, for the payment page and for lists of payments.
 //
 // A memo is usually text. In a payment to an object, it can instead encode a method call. In a
-// payment to the registry, it can order gas or storage. Showing a call by name requires the
-// object's *description*, which lists its methods and their types.
-//
-// `Foreign` makes untrusted text safe to display.
+// payment to the registry, it can order gas or storage.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { useContext } from "preact/hooks";
 import { type Network } from "../../../../sdk/typescript/src/index.js";

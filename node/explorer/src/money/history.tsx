@@ -1,9 +1,5 @@
 // The table of an account's past payments, on the account page and in the wallet. The browser does
 // not verify this list. In this file, `address` is always the account whose payments are listed.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `Foreign` and `foreign` make untrusted text
-// safe to display.
 import { useContext } from "preact/hooks";
 import { replyId } from "../../../../sdk/typescript/src/outcome.js";
 import { useReply } from "../net.js";
@@ -75,7 +71,6 @@ function stageOf({ id, stage }: Entry, page: Entry[]) {
   return isRefused ? <Badge tone="bad">refused</Badge> : <Badge>{foreign(stage)}</Badge>;
 }
 
-/** Renders the reason if the entry is a refusal, and otherwise the entry's memo. */
 function memoOf({ memo, refusal }: Entry, payee: string, description?: Description) {
   if (refusal)
     return (

@@ -2,9 +2,6 @@
 //
 // An object responds to a payment with a *reply*: a credit that carries its answer or refusal, and
 // any money that it returns. The card shows a result only after verifying that reply's receipt.
-//
-// `Claim` renders the verified value `of` with its badge. If that is absent, it renders
-// `otherwise`, marked as only reported by the node. `Foreign` makes untrusted text safe to display.
 import { type ComponentChildren } from "preact";
 import { useContext } from "preact/hooks";
 import { type FinalPayment } from "../../../../sdk/typescript/src/index.js";

@@ -5,11 +5,6 @@
 // the receipt, and then a recursive proof, because the browser verifies both. If it has neither, it
 // shows what the node *reports* without proof. It warns if the reported terms differ from verified
 // ones.
-//
-// `Claim` renders the verified value `of` with its badge. If that is absent, it renders
-// `otherwise`, marked as only reported by the node. `Statement` renders a sentence about a verified
-// value. `Unverified` and `Unproven` explain why a receipt or a recursive proof is missing.
-// `Trouble` shows a request's error, or a placeholder while the request is loading.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Download } from "lucide";
 import { type ComponentChildren } from "preact";
@@ -87,7 +82,6 @@ function verifiedTerms({
   };
 }
 
-/** A verified recursive proof that covers a payment. */
 type Proof = NonNullable<ReturnType<typeof useProvenPayment>["reply"]>;
 
 /**
@@ -104,7 +98,6 @@ function provenTerms({
   return { payer: text(payer), payee: text(payee), amount };
 }
 
-/** Returns the terms in the node's unverified reply. */
 const reportedTerms = ({ payment, shard, payee_shard }: Transaction): Terms => ({
   ...payment,
   shard,
@@ -160,7 +153,6 @@ function Warning({ reported, verified }: { reported: Transaction; verified?: Par
   ) : null;
 }
 
-/** Renders how long the payment took to become final and when it was made, both unverified. */
 function Timing({ id }: { id: string }) {
   const { time_us, final_us } =
     useReply<{ time_us?: string; final_us?: string }>("smt_getTiming", { id }, POLL_MS).reply ?? {};
@@ -195,10 +187,6 @@ function Timing({ id }: { id: string }) {
 const saveReceipt = ({ id, receipt }: FinalPayment) =>
   download(`${id.slice(0, 16)}.receipt`, hexToBytes(receipt));
 
-/**
- * Renders the results of verifying the payment's receipt and its recursive proof, with a button
- * that downloads the receipt.
- */
 function Checks({
   receipt: { reply: receipt, error },
   proof,

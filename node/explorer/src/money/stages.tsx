@@ -8,7 +8,6 @@ import { type Transaction } from "../rpc.js";
 import { Icon } from "../ui.js";
 import { Claim, type Verified } from "../verify.js";
 
-/** The stages in order, each with its explanation for the user. */
 const MEANINGS = {
   received: "A replica has it.",
   certified: "A quorum has voted for it.",
@@ -62,7 +61,6 @@ interface Props {
   /** The payment's status according to the node, unverified. */
   reported?: Transaction;
   receipt?: Verified<unknown>;
-  /** A verified recursive proof that covers the payment. */
   proof?: Verified<unknown>;
 }
 

@@ -19,7 +19,6 @@ interface Props {
   /** The terms, which come from the receipt if that is verified. */
   terms: Transaction["payment"];
   receipt: ReturnType<typeof useReceipt>;
-  /** A verified recursive proof that covers the payment. */
   proof?: Verified<unknown>;
 }
 

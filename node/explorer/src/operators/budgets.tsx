@@ -1,8 +1,5 @@
 // The Budgets card of the Operators page. It compares the fuel and bytes that each shard uses with
 // the shard's budget. On a network with prices, it also shows how much storage has been sold.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `useSlice` splits a list into pages.
 import { connection, type Reply, useAsked } from "../net.js";
 import { type Activity, type ShardActivity } from "../overview/activity.js";
 import { perSecond } from "../overview/figures.js";
@@ -75,7 +72,6 @@ function budgetColumn(
   return { name, cell };
 }
 
-/** Returns the table's columns. The storage column exists only on a network with prices. */
 const columnsOf = (activity: Activity, { prices }: NodeInfo["limits"]): Column<Row>[] => [
   { name: "Shard", cell: ({ shard }) => <ShardLink word={shard} /> },
   budgetColumn(
@@ -102,7 +98,6 @@ const columnsOf = (activity: Activity, { prices }: NodeInfo["limits"]): Column<R
     : []),
 ];
 
-/** Renders the card, with one row for each shard that has reported its activity. */
 export function Budgets({
   activity: { reply, error },
   info,

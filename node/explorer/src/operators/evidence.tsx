@@ -3,10 +3,6 @@
 //
 // The card lists the evidence for the node's own shard. For other shards, it shows only whether
 // they report any.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `foreign` makes untrusted text safe to
-// display. `useSlice` splits a list into pages.
 import { type Reply, useReply } from "../net.js";
 import { type Activity } from "../overview/activity.js";
 import { type NodeInfo } from "../rpc.js";
@@ -44,7 +40,6 @@ interface Props {
 
 const PAGE_ROWS = 10;
 
-/** Renders a kind of misbehaviour as a red badge. */
 export const Offence = ({ kind }: { kind: string }) => (
   <Badge tone="bad">{foreign(kind.replaceAll("_", " "))}</Badge>
 );
@@ -67,7 +62,6 @@ const COLUMNS: Column<EvidenceRecord>[] = [
   },
 ];
 
-/** Renders a warning and a table of the evidence, or nothing if there is no evidence. */
 function Records({ records }: { records: EvidenceRecord[] }) {
   const { slice, pager } = useSlice(records, PAGE_ROWS, "record");
   if (records.length === 0) return null;
@@ -83,7 +77,6 @@ function Records({ records }: { records: EvidenceRecord[] }) {
   );
 }
 
-/** Formats a list of shards for a sentence, such as "shards 0, 2". */
 const shardsText = (shards: string[]) =>
   `${shards.length === 1 ? "shard" : "shards"} ${foreign(shards.join(", "))}`;
 

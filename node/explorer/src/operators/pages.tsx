@@ -1,5 +1,4 @@
-// The two tabs of the explorer's section for node operators, "This node" and "Replicas". This file
-// only arranges their cards, which are defined in the other files of this folder.
+// The two tabs of the explorer's section for node operators, "This node" and "Replicas".
 import { type ComponentChildren } from "preact";
 import { useActivity } from "../overview/activity.js";
 import { Incomplete } from "../overview/notices.js";
@@ -18,7 +17,6 @@ const TABS = [
   { id: "replicas", name: "Replicas", to: href("replicas") },
 ];
 
-/** Renders the title, the tab bar and any reasons why the node is not ready, above `children`. */
 const Frame = ({
   tab,
   info,
@@ -39,7 +37,6 @@ const Frame = ({
   </Page>
 );
 
-/** Renders the tab "This node", with the health of the node and of its shard. */
 export function OperatorsPage({ info }: { info: NodeInfo }) {
   // Poll the statistics of the district's shards. `Incomplete` warns if they are stale or partial.
   const activity = useActivity();
@@ -58,7 +55,6 @@ export function OperatorsPage({ info }: { info: NodeInfo }) {
   );
 }
 
-/** Renders the tab "Replicas", with the status of the replicas that the node can query. */
 export const ReplicasPage = ({ info }: { info: NodeInfo }) => (
   <Frame tab="replicas" info={info}>
     <Replicas info={info} />

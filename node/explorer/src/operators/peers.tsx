@@ -1,8 +1,4 @@
 // The Peers card of the Operators page, which shows the node's connections to other nodes.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
-// display.
 import { useReply } from "../net.js";
 import {
   Amount,
@@ -66,7 +62,6 @@ const COLUMNS: Column<Peer>[] = [
 const sortKey = ({ connected, shard, replica }: Peer) =>
   `${Number(connected)} ${shard} ${String(replica).padStart(3, "0")}`;
 
-/** Polls the node's peers, and renders them as a table. */
 export function Peers() {
   const { reply, error } = useReply<{ peers: Peer[] }>("smt_getPeers", {}, 4000);
   const peers = reply?.peers.toSorted((one, other) => sortKey(one).localeCompare(sortKey(other)));

@@ -1,9 +1,5 @@
 // The Provers card of the Operators page. Provers are separate processes that compute recursive
 // proofs and submit them to a node.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
-// display.
 import { useProofStatus } from "../overview/activity.js";
 import { Ago, Amount, Card, Facts, Foreign, href, Notice, Reported, Time, Trouble } from "../ui.js";
 

@@ -1,9 +1,5 @@
 // The card "Queues and errors" of the Operators page, which shows where payments are waiting in
 // this node and why it has refused others.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
-// display.
 import { useReply } from "../net.js";
 import {
   Amount,
@@ -17,7 +13,6 @@ import {
   Trouble,
 } from "../ui.js";
 
-/** The number of payments that the node has refused with one kind of error. */
 interface Refused {
   kind: string;
   count: string;
@@ -36,7 +31,6 @@ interface Counters {
   payments_refused: Refused[];
 }
 
-/** Polls the node's counters and renders them, with a table of refusals by kind of error. */
 export function Queues() {
   const { reply, error } = useReply<Counters>("smt_getCounters", {}, 4000);
   if (!reply)

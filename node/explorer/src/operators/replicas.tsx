@@ -2,9 +2,6 @@
 //
 // The browser talks to one node only, which forwards `smt_getReplica` to the replica in question.
 // So the table is limited to the replicas that this node can reach.
-//
-// `Reported` is the badge for data that the browser has not verified. `Foreign` and `foreign` make
-// untrusted text safe to display.
 import { connection, useAsked } from "../net.js";
 import { DISTRICT_LEVELS, districtOf, wordsAt } from "../overview/hierarchy.js";
 import { type NodeInfo } from "../rpc.js";
@@ -23,7 +20,6 @@ import {
   Table,
 } from "../ui.js";
 
-/** A replica's shard and seat, and its status (`info`) if it has answered. */
 interface Replica {
   shard: string;
   replica: number;
@@ -70,12 +66,10 @@ function useReplicas(wanted: Replica[]): Replica[] | undefined {
   ).reply;
 }
 
-/** Renders a replica's name, such as `0.2/1`, as a link to its shard. */
 export const ReplicaLink = ({ shard, replica }: { shard: string; replica: number }) => (
   <a href={href("shard", shard)}>{foreign(`${shard}/${replica}`)}</a>
 );
 
-/** Renders a badge that shows whether a replica is ready, with its reasons if it is not. */
 function Readiness({ info }: Replica) {
   if (!info) return <Badge tone="bad">does not answer</Badge>;
   // An `impaired` replica runs, but has a full disk, a wrong clock or a shard without progress.

@@ -1,9 +1,5 @@
 // The Seats card of the Operators page. It shows the committee of the node's shard, and the changes
 // to the shard that its operators are approving.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `Foreign` and `foreign` make untrusted text
-// safe to display.
 import { useReply } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
 import {
@@ -71,7 +67,6 @@ interface Committee {
 const budgetsText = ({ fuel_per_second, bytes_per_second }: Budgets) =>
   `budgets of ${grouped(foreign(fuel_per_second))} fuel and ${size(bytes_per_second)} a second`;
 
-/** Renders a change as a phrase, such as "key … for seat 2" or "rules 3". */
 function ChangeText({ of: { replica, key, rules, budgets, end } }: { of: Change }) {
   if (end)
     return (
@@ -88,7 +83,6 @@ function ChangeText({ of: { replica, key, rules, budgets, end } }: { of: Change 
   return <>{budgets ? budgetsText(budgets) : `rules ${rules}`}</>;
 }
 
-/** Renders whether a seat has signed recently, or "unknown here" if this node is a follower. */
 function Signing({ of: { signs, silent_ms } }: { of: Seat }) {
   if (signs === undefined) return <span class="quiet">unknown here</span>;
   if (signs) return <>yes</>;
@@ -99,7 +93,6 @@ function Signing({ of: { signs, silent_ms } }: { of: Seat }) {
   );
 }
 
-/** Returns the columns of the table of seats. `info` identifies the node's own seat. */
 const columnsOf = (info: NodeInfo): Column<Seat>[] => [
   {
     name: "Seat",
@@ -136,7 +129,6 @@ const columnsOf = (info: NodeInfo): Column<Seat>[] => [
   { name: "Signs", cell: (seat) => <Signing of={seat} />, align: "right" },
 ];
 
-/** Polls the committee and renders its seats, below any announced change and any candidates. */
 export function Seats({ info }: { info: NodeInfo }) {
   const { reply, error } = useReply<Committee>("smt_getSeats", {}, 4000);
   const title = `Seats of shard ${foreign(info.shard)}`;

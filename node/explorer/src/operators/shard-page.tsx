@@ -1,7 +1,5 @@
 // The page of a shard. `#/shard/0.2` shows the current state and activity of shard 0.2, and
 // `#/shard/0.2/42` shows only its snapshot header of epoch 42.
-//
-// `Claim` renders a verified value with its badge, and `Unverified` explains why one is missing.
 import { useActivity } from "../overview/activity.js";
 import { FinalChart, RateChart } from "../overview/charts.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
@@ -68,7 +66,6 @@ function Snapshot({ shard, epoch }: { shard: string; epoch?: string }) {
   );
 }
 
-/** Renders the shard's newest header, its replicas and its recent traffic, and refreshes them. */
 function Live({ shard, info }: { shard: string; info: NodeInfo }) {
   // Poll the shard's statistics. `Incomplete` warns if they are stale or missing. `info.closed`
   // means that the network keeps its objects private, and `brief` limits a list to a few rows.

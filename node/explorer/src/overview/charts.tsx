@@ -1,7 +1,4 @@
 // The charts of throughput and latency, on the start page, the Payments page and a shard's page.
-// Each point is one *step*: a fixed interval of the time series that the node reports.
-//
-// `Reported` is the badge for data that the browser has not verified.
 import { Card, Chart, duration, href, rate, Reported } from "../ui.js";
 import { type Activity, type Step } from "./activity.js";
 import { perSecond } from "./figures.js";
@@ -11,11 +8,9 @@ const toPayments = <a href={href("payments")}>Payments</a>;
 
 interface Props {
   activity?: Activity;
-  /** Whether the chart's card has a link to the Payments page. */
   linked?: boolean;
 }
 
-/** Renders a chart of the payments and operations per second. */
 export function RateChart({ activity, linked }: Props) {
   // Leave out the last step. It is not over yet, so its count would look like a drop in traffic.
   const steps = activity?.series.slice(0, -1) ?? [];

@@ -1,5 +1,4 @@
-// Helpers for the names of shards and triangles, and for rating a shard's health. The views that
-// draw or list shards use them.
+// Helpers for the names of shards and triangles, and for rating a shard's health.
 //
 // The name of a shard or triangle is called a *word*: its trits joined by dots. For example, `0.2`
 // is part 2 of triangle `0`. The word of the whole network is `root`. A word's *level* is its

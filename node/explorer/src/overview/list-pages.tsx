@@ -1,8 +1,5 @@
 // The Payments and Objects pages, which show longer versions of the start page's lists. On a
 // development network, both have a button that generates sample traffic.
-//
-// `SampleStatus` shows the progress of that traffic. `useActivity` polls the node's statistics, and
-// `Incomplete` warns if they are stale or leave out shards.
 import { type NodeInfo } from "../rpc.js";
 import { Columns, Page } from "../ui.js";
 import { useActivity } from "./activity.js";
@@ -11,7 +8,6 @@ import { BusiestObjects, NewestOperations, NewestPayments } from "./lists.js";
 import { Incomplete } from "./notices.js";
 import { SampleButton, SampleStatus } from "./sample.js";
 
-/** Renders the charts of throughput and latency, and the newest payments. */
 export function PaymentsPage({ info }: { info: NodeInfo }) {
   const activity = useActivity();
   const subtitle =

@@ -1,9 +1,4 @@
-// The live tables of the newest payments, the newest operations and the busiest objects. The start
-// page and a shard's page show brief versions, and the Payments and Objects pages full ones.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
-// display.
+// The live tables of the newest payments, the newest operations and the busiest objects.
 import { type ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { type Reply } from "../net.js";
@@ -57,7 +52,6 @@ interface ListProps<Row> extends Props {
   rows?: Row[];
   /** A brief list omits the columns that are marked `detail`. */
   columns: (Column<Row> & { detail?: true })[];
-  /** What to show if there are no rows. */
   empty: ComponentChildren;
 }
 
@@ -120,7 +114,6 @@ const PAYMENT_COLUMNS: ListProps<RecentPayment>["columns"] = [
   },
 ];
 
-/** Renders the payments that have most recently become final. */
 export const NewestPayments = (props: Props) => (
   <List
     {...props}
@@ -141,7 +134,6 @@ const Name = ({ text }: { text: string }) => (
   <Foreign text={text.replace(/\s+/g, " ").replace(/^(.{23}).{2,}$/u, "$1…")} />
 );
 
-/** Renders a link to an object, labelled with its program's name or else with its address. */
 const ObjectName = ({ object, name }: { object: string; name?: string }) =>
   name?.trim() ? (
     <a href={href("object", object)}>
@@ -151,7 +143,6 @@ const ObjectName = ({ object, name }: { object: string; name?: string }) =>
     <Address of={object} />
   );
 
-/** Renders an operation's method as a link to the operation, with a badge if it has failed. */
 const Method = ({ object, id, method, method_name, failed }: RecentOperation) => (
   <>
     <a href={href("object", object, id)}>
@@ -183,7 +174,6 @@ const OPERATION_COLUMNS: ListProps<RecentOperation>["columns"] = [
   },
 ];
 
-/** Renders the operations that have run most recently. */
 export function NewestOperations(props: Props) {
   const empty = props.closed ? CLOSED : "Calls that change an object appear here.";
   return (
@@ -218,7 +208,6 @@ export const OBJECT_COLUMNS: ListProps<BusyObject>["columns"] = [
   { name: "Calls in 5 min", cell: ({ operations }) => <Amount of={operations} />, align: "right" },
 ];
 
-/** Renders the objects with the most operations in the last five minutes. */
 export function BusiestObjects(props: Props) {
   const empty = props.closed ? CLOSED : "No shard has listed its objects.";
   return (

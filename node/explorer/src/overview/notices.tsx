@@ -38,7 +38,6 @@ export function Incomplete({ activity: { reply, error } }: { activity: Reply<Act
   );
 }
 
-/** Renders a warning if any shard reports that a replica has signed conflicting records. */
 export function Misbehaviour({ activity }: { activity?: Activity }) {
   if (!activity?.shards.some(({ evidence }) => evidence > 0)) return null;
   return (

@@ -1,7 +1,4 @@
 // The page of a program, which is identified by the hash of its WebAssembly module.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { programHash, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { call, useAsked } from "../net.js";

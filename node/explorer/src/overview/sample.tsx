@@ -1,6 +1,6 @@
 // The button and the status message for *sample traffic*, which gives an idle development network
 // something to show. For two minutes, simulated users in this browser tab pay each other and post
-// to a chat room, which is a shared object. `traffic.ts` sends the traffic.
+// to a chat room, which is a shared object.
 import { Play, Square } from "lucide";
 import { Key } from "../../../../sdk/typescript/src/index.js";
 import { connection } from "../net.js";
@@ -12,7 +12,6 @@ import { sendTraffic } from "./traffic.js";
 
 const DURATION_MS = 120_000;
 
-/** The state of the current or the last run of sample traffic. */
 interface Run {
   /** Stops the traffic. Present only while the traffic is running. */
   stop?: () => void;
@@ -58,7 +57,6 @@ async function start() {
   }
 }
 
-/** Renders the button that starts or stops the traffic, on a development network with a faucet. */
 export function SampleButton({ info }: { info: NodeInfo }) {
   const { stop } = useSignal(run);
   if (info.kind !== "development" || !info.faucet) return null;
@@ -78,7 +76,6 @@ export function SampleButton({ info }: { info: NodeInfo }) {
   );
 }
 
-/** Renders the progress of the sample traffic with a link to its chat room, or its error. */
 export function SampleStatus({ info }: { info: NodeInfo }) {
   const { stop, room, error } = useSignal(run);
   if (error)

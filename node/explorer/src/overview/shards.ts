@@ -2,8 +2,6 @@
 //
 // The shards of the node's district report their own health. For all other shards, the only sign is
 // whether their headers reach the global cut in time.
-//
-// A *word* is the name of a shard or triangle, such as `0.2`, or `root` for the whole network.
 import { call, type Reply, useAsked } from "../net.js";
 import { type Cut, type NodeInfo } from "../rpc.js";
 import { type Activity } from "./activity.js";

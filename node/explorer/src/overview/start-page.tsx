@@ -33,7 +33,6 @@ const KINDS = {
   value: { title: "Network", money: "with money of real value" },
 };
 
-/** Renders a label with the badge "reported", which marks a figure as unverified. */
 const reported = (label: string) => (
   <>
     {label}
@@ -66,10 +65,6 @@ function ProofAge() {
   );
 }
 
-/**
- * Renders the row of figures at the top: latency, throughput, the connected replicas of `shards`,
- * and the age of the proof.
- */
 function KeyFigures({
   activity,
   shards,
@@ -105,11 +100,6 @@ function KeyFigures({
   );
 }
 
-/**
- * Renders the content of the start page, once the node's `info` has arrived. `Incomplete` warns of
- * stale or partial statistics. `SampleButton` starts simulated traffic on a development network,
- * and `Welcome` shows the funded accounts or the command for joining.
- */
 function Overview({
   info,
   activity,

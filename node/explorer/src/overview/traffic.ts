@@ -1,11 +1,7 @@
-// Generates sample traffic, so that an idle development network has something to show. The button
-// in `sample.tsx` starts it.
+// Generates sample traffic, so that an idle development network has something to show.
 //
 // Eight simulated users get money from the faucet, make real payments to each other, and post to a
 // chat *room*: a shared object that runs the program in `sdk/fixtures/chat`.
-//
-// `change` calls a mutator. It takes the method's id, the type of the arguments, the arguments, and
-// the type of the answer.
 import {
   type Address,
   type Connection,
@@ -18,9 +14,7 @@ import { purchaseMemo, type Resources } from "../gas.js";
 import { moneyText } from "../ui/money.js";
 import { type Activity } from "./activity.js";
 
-/** The ids of the chat program's methods. */
 const [SET_NAME, POST, SET_TOPIC] = [3, 4, 5];
-/** The argument type of all three methods: a single string. */
 const TEXT = t.tuple(t.string);
 const NAMES = ["Ada", "Ben", "Cleo", "Dev", "Elif", "Finn", "Gus", "Hana"];
 const PURCHASES = [
@@ -47,10 +41,8 @@ interface User {
   address: Address;
 }
 
-/** The parameters of a run of sample traffic. */
 export interface Traffic {
   connection: Connection;
-  /** The chat program's WebAssembly module. */
   module: Uint8Array;
   /** The key that publishes the program and owns the room. */
   owner: Key;

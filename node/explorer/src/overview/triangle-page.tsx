@@ -1,11 +1,5 @@
 // The page of a triangle, with the health of its shards and its newest summary. For the top
 // triangle, that summary is the global cut.
-//
-// A *word* is the name of a shard or triangle: its trits joined by dots, such as `0.2`, or `root`
-// for the top triangle. A shard's word has `level` trits, and a triangle's has fewer.
-//
-// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
-// the badge for data that the browser has not verified.
 import { useReply } from "../net.js";
 import { type Cut, type NodeInfo, type Part } from "../rpc.js";
 import { NotFound } from "../shell/fallbacks.js";
@@ -32,7 +26,6 @@ import { isWord, kindOf, parentOf, type Shard, tritsOf } from "./hierarchy.js";
 import { useShards } from "./shards.js";
 import { HealthBadge, Triangle } from "./triangle.js";
 
-/** Renders breadcrumb links to the triangles that contain the shard or triangle `of`. */
 export function Ancestors({ of }: { of: string }) {
   const parent = parentOf(of);
   return parent === "root" ? (
@@ -148,7 +141,6 @@ function TriangleDetails({ word, info }: { word: string; info: NodeInfo }) {
   );
 }
 
-/** Renders the page of the triangle `word` from the URL, or "not found" if it does not exist. */
 export function TrianglePage({ word, info }: { word: string; info: NodeInfo }) {
   const exists = word === "root" || (isWord(word) && tritsOf(word).length < info.level);
   return exists ? (

@@ -4,9 +4,8 @@
 // The diagram has up to 27 *cells*. A cell is usually a shard, with a dot for each replica. If
 // there are more shards than that, each cell stands for a whole triangle of shards.
 //
-// A *word*, such as `0.2`, names a shard or triangle by its trits, and also gives its position:
-// each trit selects the top (0), left (1) or right (2) part of the enclosing triangle. `wordsAt(n)`
-// lists the words with n trits.
+// A cell's word, such as `0.2`, gives its position: each trit selects the top (0), left (1) or
+// right (2) part of the enclosing triangle.
 import { type NodeInfo } from "../rpc.js";
 import { Badge, counted, href, rate, type Tone } from "../ui.js";
 import { type Health, type Shard, tritsOf, wordsAt } from "./hierarchy.js";
@@ -23,13 +22,11 @@ const WHOLE: Corners = [
   [100, 86.6],
 ];
 
-/** Returns the point at the fraction `share` of the way from the first point to the second. */
 const between = ([ax, ay]: Point, [bx, by]: Point, share = 0.5): Point => [
   ax + (bx - ax) * share,
   ay + (by - ay) * share,
 ];
 const middleOf = ([a, b, c]: Corners) => between(between(a, b), c, 1 / 3);
-/** Formats corners for the `points` attribute of an SVG polygon. */
 const points = (corners: Corners) =>
   corners.map(([x, y]) => `${x.toFixed(2)},${y.toFixed(2)}`).join(" ");
 

@@ -2,9 +2,6 @@
 //
 // A development network lists the accounts that it has funded at genesis. Other networks show the
 // command for joining with a node, and a test network also links to its faucet.
-//
-// `Reported` is the badge for data that the browser has not verified. `Foreign` makes untrusted
-// text safe to display. `useSlice` splits a list into pages.
 import { Droplet } from "lucide";
 import { endpoint, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
@@ -38,10 +35,6 @@ const COLUMNS: Column<DevelopmentAccount>[] = [
   { name: "Balance", cell: ({ address }) => <Balance address={address} />, align: "right" },
 ];
 
-/**
- * Renders a development network's funded accounts. If the node
- * lists none, it renders the command for joining instead.
- */
 function FundedAccounts({ info }: { info: NodeInfo }) {
   const { reply, error } = useReply<{ accounts: DevelopmentAccount[] }>(
     "smt_getDevelopmentAccounts",
@@ -101,11 +94,9 @@ const Join = ({ info }: { info: NodeInfo }) => (
   </Card>
 );
 
-/** Renders the funded accounts on a development network, and otherwise the command to join. */
 export const Welcome = ({ info }: { info: NodeInfo }) =>
   info.kind === "development" ? <FundedAccounts info={info} /> : <Join info={info} />;
 
-/** Renders a link to the wallets, through which a test network's faucet is used. */
 export const FaucetButton = ({ info }: { info: NodeInfo }) =>
   info.kind === "test" && (info.faucet || info.faucet_url) ? (
     <a class="button primary" href={href("wallet")}>

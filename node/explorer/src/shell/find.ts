@@ -7,7 +7,6 @@ import { isWord, tritsOf } from "../overview/hierarchy.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
 import { hashOf, hasViewingKey, href, isObject } from "../ui.js";
 
-/** A search result: its label, and the link to its view. */
 export interface Match {
   name: string;
   to: string;

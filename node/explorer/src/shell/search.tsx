@@ -1,4 +1,4 @@
-// The search box in the page's header. `find.ts` does the searching.
+// The search box in the page's header.
 import { Search as SearchIcon } from "lucide";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type NodeInfo } from "../rpc.js";

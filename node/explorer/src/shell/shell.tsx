@@ -1,5 +1,4 @@
 // The frame around every view: the header with navigation and search, the warnings, and the footer.
-// `app.tsx` renders the current view inside it.
 import { type ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { type Reply, useConnected } from "../net.js";
@@ -21,7 +20,6 @@ const SECTIONS: { name: string; views: [string, ...string[]] }[] = [
   { name: "Wallet", views: ["wallet"] },
 ];
 
-/** Renders the logo, which links to the start page. */
 const Brand = () => (
   <a class="brand" href="#/">
     <svg viewBox="0 0 24 22" aria-hidden="true">
@@ -31,7 +29,6 @@ const Brand = () => (
   </a>
 );
 
-/** Renders badges if the network's money is worthless, or its objects' contents are private. */
 const NetworkBadges = ({ info }: { info: NodeInfo }) => (
   <>
     {info.kind !== "value" && (
@@ -45,7 +42,6 @@ const NetworkBadges = ({ info }: { info: NodeInfo }) => (
   </>
 );
 
-/** Describes the node for the footer. `foreign` makes untrusted text safe to display. */
 const roleOf = ({ shard, replica, committee_size }: NodeInfo) =>
   foreign(replica < committee_size ? `Replica ${shard}/${replica}` : `Follower of shard ${shard}`);
 
@@ -80,7 +76,6 @@ interface ShellProps {
   children: ComponentChildren;
 }
 
-/** Renders the frame around the view in `children`, and scrolls to the top for a new view. */
 export function Shell({ route, node, chip, alerts, children }: ShellProps) {
   const [[view = "", subject], info] = [route, node.reply];
   const outage = useOutage(node);

@@ -1,5 +1,4 @@
 // Small controls that all views of the explorer share: icons, copy buttons, form fields and tabs.
-// Untrusted text passes through `foreign`, which replaces invisible control characters.
 import { Check, Copy as CopyIcon, type IconNode, X } from "lucide";
 import { type ComponentChildren, h } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -54,7 +53,6 @@ export function Copy({ text, what = "" }: { text: string; what?: string }) {
   );
 }
 
-/** Renders a shell command with a button that copies it. */
 export const Command = ({ text }: { text: string }) => (
   <div class="command">
     <pre>{foreign(text)}</pre>
@@ -62,7 +60,6 @@ export const Command = ({ text }: { text: string }) => (
   </div>
 );
 
-/** Wraps an input with its label, an optional hint and an optional error message. */
 export const Field = ({
   label,
   hint,

@@ -1,6 +1,5 @@
 // Lets the explorer's views offer data to the user as a file download.
 
-/** Makes the browser download `bytes` as a file called `name`. */
 export function download(name: string, bytes: Uint8Array): void {
   const href = URL.createObjectURL(new Blob([bytes.slice()]));
   Object.assign(document.createElement("a"), { href, download: name }).click();

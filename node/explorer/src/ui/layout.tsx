@@ -76,7 +76,6 @@ export const Columns = ({
   </div>
 );
 
-/** Renders a row of `Stat` tiles. */
 export const Stats = ({ children }: { children: ComponentChildren }) => (
   <div class="stats">{children}</div>
 );

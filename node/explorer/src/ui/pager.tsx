@@ -1,6 +1,4 @@
-// Pagination for the explorer's tables. `Pager` renders the buttons. `useSlice` tracks the page of
-// a list that is entirely in memory, and `useCursors` the page of a list that is fetched from the
-// node one page at a time.
+// Pagination for the explorer's tables.
 import { type ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { counted, grouped } from "./format.js";
@@ -10,7 +8,6 @@ interface PagerProps {
   back?: () => void;
   /** Goes to the next page. Absent on the last page. */
   next?: () => void;
-  /** The labels of the two buttons. */
   names?: [back: string, next: string];
   children?: ComponentChildren;
 }

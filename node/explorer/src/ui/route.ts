@@ -7,9 +7,8 @@ export const href = (...parts: (string | number | bigint)[]) =>
   `#/${parts.map((part) => encodeURIComponent(String(part))).join("/")}`;
 
 /**
- * Returns whether `text` contains a viewing key, or at least its beginning. A viewing key is the
- * secret that reveals an account's private payments. It looks much like an address, so a user might
- * paste it by mistake.
+ * Returns whether `text` contains a viewing key, or at least its beginning. Such a key is secret,
+ * and looks much like an address, so a user might paste it by mistake.
  */
 export const hasViewingKey = (text: string) => /smt(dev|test)?view1\w{16}/i.test(text);
 

@@ -21,7 +21,6 @@ interface TableProps<Row> {
   rows: readonly Row[];
   /** Returns the key by which Preact identifies a row. The default is the row's index. */
   keyOf?: (row: Row) => string;
-  /** The message to show if there are no rows. */
   empty?: ComponentChildren;
 }
 
@@ -87,7 +86,6 @@ function NonEmptyTable<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
   );
 }
 
-/** Renders `rows` as a table, or a placeholder if there are none. */
 export function Table<Row>(props: TableProps<Row>) {
   return props.rows.length > 0 ? (
     <NonEmptyTable key={props.label} {...props} />

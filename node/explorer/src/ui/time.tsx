@@ -54,7 +54,6 @@ function Moment({ us, text }: { us: Microseconds; text?: string }) {
   );
 }
 
-/** Renders a Unix time in microseconds with its date, time of day and time zone. */
 export const Time = ({ us }: { us: Microseconds }) => <Moment us={us} />;
 
 /** Renders a Unix time as in "5 s ago" or "in 3 min", with the full date as its tooltip. */

@@ -1,8 +1,7 @@
 // The badge and the warnings at the top of every view that tell the user how far the node can be
 // trusted.
 //
-// To *pin* a genesis hash is to store it in the browser as the trusted one. Without a pin, checks
-// rely on the genesis that the node itself has sent.
+// Without a pin (`pin.ts`), checks rely on the genesis that the node itself has sent.
 import { useEffect } from "preact/hooks";
 import { badEndpoint, endpoint, usualEndpoint } from "../net.js";
 import { foreign, href, Notice, size } from "../ui.js";

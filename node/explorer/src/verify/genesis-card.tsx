@@ -1,5 +1,5 @@
-// The card on the Proof page in which the user *pins* a genesis hash, that is, stores it in the
-// browser as the trusted one. The explorer shows only data of the pinned network as verified.
+// The card on the Proof page in which the user pins a genesis hash (`pin.ts`). The explorer shows
+// only data of the pinned network as verified.
 import { Badge, Card, Facts, Field, hashOf, Id, Notice, useAction } from "../ui.js";
 import { Unverified } from "./marks.js";
 import { ownPin, pin, pinned } from "./pin.js";

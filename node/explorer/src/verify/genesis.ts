@@ -1,7 +1,7 @@
 // Downloads the genesis file from the node and parses it into a `Network`, which has the keys that
 // all other verification in the explorer starts from.
 //
-// A dishonest node could invent a genesis. So the user can *pin* the genesis hash that they trust
+// A dishonest node could invent a genesis. So the user can pin the genesis hash that they trust
 // (`pin.ts`), and `acceptedNetwork` then rejects any other network.
 //
 // A small file arrives in one reply. A large file is downloaded in parts.
@@ -11,7 +11,6 @@ import { call, connection } from "../net.js";
 import { Signal, useSignal } from "../signal.js";
 import { pinChanges, pinned } from "./pin.js";
 
-/** The progress of a download in parts, in bytes. */
 interface Progress {
   done: number;
   total: number;
@@ -53,7 +52,6 @@ async function fetchNetwork(earlier?: Promise<Network>): Promise<Network> {
   return large;
 }
 
-/** Returns the progress of a large file's download, or `undefined` if none is running. */
 export const useGenesisProgress = () => useSignal(progress);
 
 /**

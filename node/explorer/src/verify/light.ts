@@ -42,7 +42,6 @@ const CACHED_MAX = 8;
  * than proofs change, and a verification takes about 20 ms.
  */
 const cache = new Map<string, ProvenFacts>();
-/** The light client, which is loaded on first use. */
 let loaded: ReturnType<typeof lightClient> | undefined;
 
 /**

@@ -2,7 +2,7 @@
 // No other file may render green.
 //
 // A value that has passed its check is still not green if it has a `doubt`. For example, the user
-// may not have *pinned* the genesis hash, that is, stored it in the browser as the trusted one.
+// may not have pinned the genesis hash.
 //
 // The attribute `data-claim` encloses everything that a component presents as checked. Tests use it
 // to make sure that a dishonest node cannot alter such content.
@@ -12,7 +12,6 @@ import { type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { foreign, href, Icon, Notice, Reported, Trouble, useNow } from "../ui.js";
 import { type Doubt, isFalse, type Verified } from "./verified.js";
 
-/** The label, colour and explanation for each reason not to show a checked value in green. */
 const DOUBTS: Record<Doubt, { label: string; tone: string; why: string }> = {
   unpinned: {
     label: "not pinned",

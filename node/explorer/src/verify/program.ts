@@ -1,8 +1,8 @@
 // Verifies which program an object runs, so that the object's view need not trust the node.
 //
 // A Merkle proof under a certified header yields the object's record in the registry, which has the
-// program's hash. That hash authenticates the WebAssembly module. The module contains the program's
-// *description*, which lists its methods and the types of its state.
+// program's hash. That hash authenticates the WebAssembly module, which contains the program's
+// description.
 //
 // Each shard also has two built-in objects without a module: the registry, and a key-value *table*.
 // Their addresses are computed here, and their descriptions are bundled with the page.
@@ -30,7 +30,6 @@ export interface Program {
   owner?: string;
   /** Whether the owner has given up the right to replace the program. */
   isSealed?: boolean;
-  /** The program's description, as JSON text. */
   description: string;
 }
 
@@ -80,7 +79,6 @@ export function objectAddress(
   return addressText(builtIns(level, shardIndex(shardName, level))[name], address_prefix);
 }
 
-/** Returns the address of the registry in the shard of `object`. */
 export const registryOf = ({ level, address_prefix }: Network, object: string) =>
   addressText(builtIns(level, shardOf(addressBytes(object), level)).registry, address_prefix);
 

@@ -1,7 +1,5 @@
 // The Proof page. It shows the network's newest recursive proof, which the browser verifies, and
-// lets the user choose the node and *pin* the genesis hash that they trust.
-//
-// The views of accounts and payments also use `ProofDates` and `Unproven` from this file.
+// lets the user choose the node and pin the genesis hash that they trust.
 import { ShieldOff } from "lucide";
 import { type Reply, useReply } from "../net.js";
 import {
@@ -68,7 +66,6 @@ function forgers({ value, network }: Verified<ProvenFacts>): string {
   return "All participants of a key's ceremony together. Only its transcript shows that there was a ceremony.";
 }
 
-/** Renders what a verified recursive proof states, and the limits of that guarantee. */
 function Proof({ proof }: { proof: Verified<ProvenFacts> }) {
   const says = () =>
     "This browser has checked the proof: each shard's committee has signed its state, and the totals which they declare add up. It proves no single payment or call.";
@@ -96,7 +93,6 @@ function Proof({ proof }: { proof: Verified<ProvenFacts> }) {
   );
 }
 
-/** Renders the node's explanation of why it has no proof, if it gives one. */
 function NoProofReason() {
   // Ask the node again every five seconds.
   const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
@@ -149,7 +145,6 @@ function NoProof({ isPermanent }: { isPermanent: boolean }) {
   );
 }
 
-/** Renders the legend for the badges that the explorer puts beside values. */
 const Marks = () => (
   <Card title="What the marks mean">
     <Facts
@@ -176,7 +171,6 @@ const Marks = () => (
   </Card>
 );
 
-/** Renders the newest proof and the legend, beside the forms for the genesis and the node. */
 export function ProofPage() {
   const { reply: proof, error } = useGlobalProof();
   return (

@@ -1,10 +1,8 @@
 // Fetches data from the node and verifies it against the signatures of a shard's committee:
-// balances, the state of objects, snapshot headers and receipts. `verified.ts` wraps these checks
-// in hooks for the views.
+// balances, the state of objects, snapshot headers and receipts.
 //
 // The node is not trusted. So each check reads its result only from bytes that it has verified, and
-// makes sure that they concern the account or payment that the caller asked about. A check that
-// fails throws, often through `need(condition, message)`.
+// makes sure that they concern the account or payment that the caller asked about.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import {
@@ -40,7 +38,6 @@ import { bytesOf, contentOf, need, Reader } from "../../../../sdk/typescript/src
 import { connection, readStored } from "../net.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
 
-/** The result of a successful check. */
 export interface CheckResult<T> {
   value: T;
   /** For a value that can change, such as a balance: the header that tells how recent it is. */
@@ -56,7 +53,6 @@ interface Proof extends SignedHeader {
 
 const OUTCOME_WAIT_MS = 5000;
 
-/** Names the item of `localStorage` that has a shard's verified hand-overs, in hex. */
 const storageKey = ({ hash }: Network, shard: number) => `smt hand-overs ${hash} ${shard}`;
 
 /**

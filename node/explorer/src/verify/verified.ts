@@ -4,9 +4,7 @@
 // view needs in order to show anything in green. Neither that class's constructor nor `useVerified`
 // is exported, so no other file can pass off unchecked data as verified.
 //
-// All checks start from the genesis file that the node sends. A dishonest node could invent that
-// file, so the user *pins* the genesis hash that they trust (`pin.ts`). A *signed state* is a
-// shard's state under a certified snapshot header.
+// All checks start from the genesis file that the node sends, which the user can pin (`pin.ts`).
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { addressBytes, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { need } from "../../../../sdk/typescript/src/reader.js";
@@ -47,7 +45,6 @@ export function isOutdated(state: CheckResult<unknown>["state"], { epochMs }: Ne
   return ageMs > Math.max(RECENT_MS, RECENT_EPOCHS * epochMs);
 }
 
-/** A value that this browser has read from verified bytes. */
 class Verified<T> {
   readonly #result: CheckResult<T>;
 
@@ -110,7 +107,6 @@ export const useOfferedNetwork = (): Reply<Network> =>
 /** Returns the node's network, or the error `wrong_network` if another network is pinned. */
 export const useNetwork = (): Reply<Network> => useAsked(acceptedNetwork, String(usePinChanges()));
 
-/** Verifies the receipt of a payment, and returns the final payment. */
 export const useReceipt = (id: string) => useVerified([id], (network) => checkReceipt(network, id));
 
 /** Verifies an object's reply to a payment, which contains the object's answer or refusal. */
@@ -123,11 +119,9 @@ export const useOutcome = (payment: Parties) =>
 export const useArrival = (credit: Parties) =>
   useVerified([credit.id], (network) => checkArrival(network, credit));
 
-/** Polls and verifies an account's balance and next seq in the newest signed state. */
 export const useBalance = (address: string) =>
   useVerified([address], (network) => checkBalance(network, address), STATE_POLL_MS);
 
-/** Polls and verifies an object's value under `key` (in hex) in the newest signed state. */
 export const useEntry = (object: string, key: string) =>
   useVerified(
     [object, key],
@@ -210,7 +204,6 @@ export const useProvenAccount = (address: string) =>
     PROOF_POLL_MS,
   );
 
-/** Polls for a recursive proof with a Merkle path to this payment, and verifies both. */
 export const useProvenPayment = (id: string) =>
   useVerified(
     [id],

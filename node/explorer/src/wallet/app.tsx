@@ -30,7 +30,6 @@ import { Setup } from "./setup.js";
 import { awaitSite, isNamed, type Site } from "./site.js";
 import { vault, watchVault } from "./vault.js";
 
-/** What the wallet has been asked. */
 interface Question {
   /** Differs for each question, so that none inherits the passphrase that was typed for another. */
   number: number;

@@ -15,7 +15,6 @@ import { carryOut, gasToBuy, type Plan } from "./plan.js";
 import { Terms } from "./terms.js";
 import { keyOf, phraseOf } from "./vault.js";
 
-/** Where a request comes from. */
 export interface Sender {
   kind: "site" | "link" | "user";
   /** The origin of a site. */
@@ -131,7 +130,6 @@ function unsettledText(ending: Ending, isPayment: boolean): string {
         `(${foreign(error.message)})`;
 }
 
-/** Renders an outcome that is proven. */
 function Proven({ ending: { paid, error }, isPayment }: { ending: Ending; isPayment: boolean }) {
   if (error?.is("cancelled")) return <Notice>Cancelled. This request will never pay.</Notice>;
   if (error?.is("expired"))

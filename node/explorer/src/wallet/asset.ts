@@ -133,7 +133,6 @@ const storedList = () => readStored(STORAGE_KEY)?.split(" ").filter(Boolean) ?? 
 export const assetList = new Signal(storedList());
 addEventListener("storage", ({ key }) => key === STORAGE_KEY && assetList.set(storedList()));
 
-/** Adds an address to the list, or takes it off. */
 export function setListed(address: string, isListed: boolean): void {
   const others = storedList().filter((listed) => listed !== address);
   localStorage.setItem(STORAGE_KEY, [...others, ...(isListed ? [address] : [])].join(" "));

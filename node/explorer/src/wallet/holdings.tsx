@@ -70,7 +70,6 @@ function Tokens({ asset, ask }: Props) {
   );
 }
 
-/** Renders an inscription as a picture, as text, or else in hex. */
 function Content({ asset, number }: { asset: Asset; number: bigint }) {
   const { reply: bytes, error } = useAsked(async () => contentOf(asset, number), String(number));
   if (!bytes) return <Trouble of={error} what="Its content" />;

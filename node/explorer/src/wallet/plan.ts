@@ -40,7 +40,6 @@ import {
   TRANSFER_AND_CALL,
 } from "./asset.js";
 
-/** A request that the wallet accepts, with all that the user has to know about it. */
 export interface Plan {
   request: WalletRequest;
   call?: Described & {
@@ -107,7 +106,6 @@ export async function gasToBuy(network: Network, { request, call }: Plan, payer:
   return readGas(reply).balance < CALL_GAS ? priceOf(LEAST_GAS, network.fee) : 0n;
 }
 
-/** One attempt at a plan that the user has approved. */
 export interface Attempt {
   network: Network;
   plan: Plan;

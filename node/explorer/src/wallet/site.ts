@@ -5,7 +5,6 @@
 // user. Until the user has acted, the site learns nothing that depends on the account.
 import { type WalletReply } from "../../../../sdk/typescript/src/web-wallet.js";
 
-/** The site that has opened this window. */
 export interface Site {
   /** The site's origin, as the browser vouches for it. */
   origin: string;
@@ -15,7 +14,6 @@ export interface Site {
   reply(reply: WalletReply): void;
 }
 
-/** Tells the opener that the wallet is ready, and waits for its message. */
 export function awaitSite(opener: Window): Promise<Site> {
   return new Promise((found) => {
     const receive = ({ source, origin, data }: MessageEvent) => {

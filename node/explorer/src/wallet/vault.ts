@@ -47,7 +47,6 @@ export function watchVault(): void {
   );
 }
 
-/** Generates a phrase of 24 words. */
 export const newPhrase = () => generateMnemonic(wordlist, 256);
 
 /** Normalises a phrase that the user has typed. The error quotes none of its words. */

@@ -1,6 +1,5 @@
-// The "Activity" card of the workbench, the explorer's page for one shared object. The card lists
-// the object's operations, newest first, in one of four views: all operations, failures, events or
-// log lines. `useBench` supplies the object and the connection to the node.
+// The "Activity" card of the workbench. The card lists the object's operations, newest first, in
+// one of four views: all operations, failures, events or log lines.
 import { Pause } from "lucide";
 import { useEffect, useState } from "preact/hooks";
 import { type Emitted, type Operation } from "../../../../sdk/typescript/src/index.js";
@@ -62,7 +61,6 @@ export function OperationPoller() {
   return null;
 }
 
-/** Renders an operation's error, or else its return value unless that is absent or `()`. */
 function Outcome({ of }: { of: Operation }) {
   const answer = answerOf(useBench(), of);
   if (of.error)
@@ -113,7 +111,6 @@ const GAS_COLUMN: Column<Operation> = {
   cell: ({ gas }) => (gas ? <Amount of={gas} /> : null),
 };
 
-/** Renders "and N more" if a list is longer than the `LINES_MAX` items that are shown. */
 const OmittedCount = ({ all }: { all: unknown[] }) =>
   all.length > LINES_MAX ? <small class="quiet">and {all.length - LINES_MAX} more</small> : null;
 
@@ -232,7 +229,6 @@ function useDebounced(text: string): string {
   return settled;
 }
 
-/** Renders the card: a choice of view, a filter, a pause button and one page of live results. */
 export function Activity() {
   const [view, setView] = useState<View>("Operations");
   const [text, setText] = useState("");

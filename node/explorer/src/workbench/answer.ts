@@ -8,7 +8,6 @@ import { useBench } from "./bench.js";
 /** The minimum time between redraws. Some answers, as in games, change too fast to be read. */
 const REDRAW_MS = 250;
 
-/** Returns whether the browser tab is visible, and re-renders the component when that changes. */
 function useIsVisible(): boolean {
   const [isVisible, setVisible] = useState(!document.hidden);
   useEffect(() => {

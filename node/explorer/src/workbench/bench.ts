@@ -16,7 +16,6 @@ import { type Fetch } from "./history.js";
 
 /** The workbench's context: the object that it shows, the network, and the keys that sign. */
 export interface Bench {
-  /** The object's address. */
   address: string;
   /** The prefix of the network's addresses, such as `smtdev`. */
   prefix: string;

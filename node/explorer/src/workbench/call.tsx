@@ -1,9 +1,7 @@
 // Decodes and renders the parts of an operation: its method, arguments, answer, events and log.
-// They appear mainly in the workbench, the explorer's page for one shared object.
 //
 // An operation contains only a method id and CBOR bytes. Names and types come from the object's
-// description, the interface that its program declares. `typed` decodes bytes with such a type, and
-// falls back to untyped CBOR if the type is unknown or does not match.
+// description.
 import { type Emitted, type Operation } from "../../../../sdk/typescript/src/index.js";
 import { Address, Foreign } from "../ui.js";
 import { type Bench, useBench } from "./bench.js";
@@ -54,7 +52,6 @@ export function CallText({
   );
 }
 
-/** Renders a call of the object that the workbench shows. */
 export const Call = (props: { of: MethodCall; to?: string }) => (
   <CallText {...props} description={useBench().description} />
 );
@@ -71,7 +68,6 @@ export const hasNoArgumentsOrAnswer = ({ origin, method }: Operation) =>
 export const nameOf = ({ description }: Bench, { origin, method }: Operation) =>
   origin === "reply" && method === 0 ? "reply" : methodName(description, method);
 
-/** Renders a line for each event, with the emitter's address if that is another object. */
 export function Events({ of }: { of: Emitted[] }) {
   const bench = useBench();
   const line = (event: Emitted) => (
@@ -91,7 +87,6 @@ export function Events({ of }: { of: Emitted[] }) {
   return <>{of.map(line)}</>;
 }
 
-/** Renders the lines that a program has logged, as untrusted text. */
 export const Log = ({ lines }: { lines: string[] }) => (
   <pre>
     <Foreign text={lines.join("\n")} />

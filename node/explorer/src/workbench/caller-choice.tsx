@@ -9,7 +9,6 @@ import { Switch } from "./switch.js";
 
 const KEY_FILE_BYTES_MAX = 1024;
 
-/** The hint that is shown for the selected key, by where the key comes from. */
 const EXPLANATIONS: Record<Caller["source"], string> = {
   guest: "A key of this tab alone. Open a second tab to be a second user.",
   "object dev": "smt-node object dev signs for this page, and keeps the key.",
@@ -18,9 +17,8 @@ const EXPLANATIONS: Record<Caller["source"], string> = {
 };
 
 /**
- * Renders the card. Development accounts, the publicly known keys of a development network, go into
- * a drop-down list. The owner and all other keys get a button each. A further button loads a key
- * from a file.
+ * Renders the card. Development accounts go into a drop-down list. The owner and all other keys get
+ * a button each. A further button loads a key from a file.
  *
  * `hasOwner` tells whether the object has an owner at all, whereas `owner` is set only if the page
  * can sign as that owner. The `datalist` supplies suggestions to the address inputs in editor.tsx.

@@ -71,7 +71,6 @@ async function findKeys(object: string, node: NodeInfo): Promise<AvailableKey[]>
   return sources.flatMap((source) => (source.status === "fulfilled" ? source.value : []));
 }
 
-/** The available keys, and the user's selection among them. */
 export interface Callers {
   all: Caller[];
   current: Caller;

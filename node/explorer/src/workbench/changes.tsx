@@ -1,8 +1,5 @@
 // The "Changes" card on the explorer's page for an operation. An object's state consists of
 // key-value entries, and the card lists those that the operation added, changed or removed.
-//
-// `describeEntry` translates an entry's raw key into an `EntryInfo`: the name of the program's
-// field, the key within that field if it is a collection, and a decoder for the entry's value.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Reply, useAsked } from "../net.js";
 import {
@@ -31,7 +28,6 @@ interface TouchedEntry {
   after?: string;
 }
 
-/** The reply of `smt_replayOperation`. */
 interface Replayed {
   fuel: string;
   touched: TouchedEntry[];
@@ -47,7 +43,6 @@ export function useReplay(ordinal: string): Reply<Replayed> {
   return useAsked(() => inspect<Replayed>(bench, "smt_replayOperation", { ordinal }), ordinal);
 }
 
-/** Renders an entry's value from before or after the operation, or "nothing" if it had none. */
 const renderValue = (label: string, { read }: EntryInfo, hex?: string) =>
   hex === undefined ? (
     <span class="quiet">nothing</span>

@@ -5,7 +5,6 @@ import { type Type } from "../../../../sdk/typescript/src/index.js";
 
 export type { Type };
 
-/** A field, argument or event with its data type. */
 export interface Named {
   name: string;
   type: Type;
@@ -76,7 +75,6 @@ export const methodName = (description: Description, id: number) =>
 /** A type without parts: a primitive such as `u32` or `string`, or a byte array of fixed length. */
 export type Scalar = Extract<Type, string> | { bytes: number };
 
-/** A variant of an enum. */
 export interface Variant {
   name: string;
   fields: Named[];
@@ -103,7 +101,6 @@ export type ShapeOf<Is> = Extract<Shape, { is: Is }>;
  */
 const shapes = new WeakMap<object, Shape>();
 
-/** Returns the shape of a type, and caches it unless the type is a scalar. */
 export function shapeOf(type: Type): Shape {
   if (typeof type === "string" || "bytes" in type) return { is: "scalar", type };
   if (!shapes.has(type)) shapes.set(type, compoundShape(type));
@@ -138,7 +135,6 @@ function compoundShape(type: Exclude<Type, Scalar>): Shape {
 export const areUnnamed = (fields: Named[]) =>
   fields.every(({ name }, index) => name === `${index}`);
 
-/** Returns an anonymous struct type with these fields. */
 export const structOf = (fields: Named[]): Type => ({ record: "", fields });
 
 /** Returns whether a variant has exactly one field and that field is unnamed, as in `Bid(u32)`. */
@@ -168,7 +164,6 @@ export const isPageRange = (type: Type) =>
 export const isPage = (type: Type) =>
   /^items: Vec<.*>, next: Option<Bytes>$/.test(fieldsText(type));
 
-/** The Rust names of the primitive types that a description spells differently. */
 const RUST_NAMES: Record<string, string> = {
   unit: "()",
   string: "String",

@@ -1,6 +1,5 @@
-// The explorer's client for the local server of `smt-node object dev`. That command recompiles a
-// program and upgrades its object whenever the developer saves a file. It also serves this page,
-// reports the build status, and can sign as the object's owner.
+// The explorer's client for the local server of `smt-node object dev`. That server serves this
+// page, reports the build status, and can sign as the object's owner.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { type Signer, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { preset } from "../net.js";

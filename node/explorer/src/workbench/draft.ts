@@ -1,7 +1,6 @@
 // Converts what a user has entered in the explorer's forms into the arguments of a method call.
 //
-// A form holds its unvalidated input as a `Draft`. `blank` creates the initial draft for a data
-// type. `parse` validates a draft and returns a `Plain`, a value that is ready to encode as CBOR.
+// A form holds its unvalidated input as a `Draft`.
 //
 // Input that cannot be sent as it was typed is rejected instead of being adjusted. The one
 // exception is that a decimal fraction becomes the nearest float.

@@ -1,9 +1,5 @@
 // Renders form inputs for a value of any data type that a program can declare. The explorer's forms
 // (form.tsx) use them for the arguments of an object's methods.
-//
-// The components edit a draft: the unvalidated input as a JSON-like value, with numbers kept as
-// strings (draft.ts). `blank` returns the initial draft of a type. Names come from an untrusted
-// program, so they pass through `foreign`, which replaces invisible control characters.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { Paperclip, Plus, X } from "lucide";
 import { type ComponentChildren } from "preact";
@@ -27,7 +23,6 @@ interface Binding {
   /** The input's HTML id. Each nested input appends its name, as in `input-play-move-card`. */
   id: string;
   draft: Draft;
-  /** Called with the new draft after each edit. */
   change: (draft: Draft) => void;
   /** The id of the input that failed validation, if any. */
   invalidId?: string;
@@ -100,18 +95,15 @@ export function Fields({
   );
 }
 
-/** Returns a copy of `parts` with `part` at `index`. */
 const replaced = (parts: Draft[], index: number, part: Draft) =>
   parts.map((old, at) => (at === index ? part : old));
 
-/** Renders an input's name, followed by its Rust type. */
 const Label = ({ name, type }: Named) => (
   <span class="typed">
     <bdi>{foreign(name)}</bdi> <small>{foreign(typeName(type))}</small>
   </span>
 );
 
-/** Renders the inputs of a struct or list as an indented group under one label. */
 const Group = ({ name, type, children }: Named & { children: ComponentChildren }) => (
   <fieldset>
     <legend>
@@ -121,7 +113,6 @@ const Group = ({ name, type, children }: Named & { children: ComponentChildren }
   </fieldset>
 );
 
-/** Renders a labelled checkbox, for a `bool` or for whether an `Option` has a value. */
 const Checkbox = ({
   id,
   name,
@@ -200,7 +191,6 @@ function TextInput({ id, name, type, draft, change, invalidId }: Props) {
   );
 }
 
-/** Renders a text box for bytes in hex, with a button that fills it from a file. */
 function BytesOrFile(props: Props) {
   // `run` catches what its callback throws, and puts the message into `error`.
   const [picker, { error, run }] = [useRef<HTMLInputElement>(null), useAction()];
@@ -236,7 +226,6 @@ function BytesOrFile(props: Props) {
   );
 }
 
-/** Renders a checkbox for an `Option` and, while it is checked, an editor for the inner value. */
 function OptionEditor({ of, ...props }: Props & { of: Type }) {
   const { id, draft, change } = props;
   return (

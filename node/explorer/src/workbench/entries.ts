@@ -49,10 +49,8 @@ export interface Collection {
   readRow(bytes: Uint8Array): Typed;
 }
 
-/** Returns the key of a field's head entry, in hex. */
 export const headKey = ({ name }: StateField) => bytesToHex(utf8ToBytes(`${name}\0`));
 
-/** Returns whether a field holds a single value, as opposed to a collection. */
 export const isSingle = ({ kind }: StateField) => kind === "plain" || kind === "value";
 
 /** Decodes bytes of unknown type as a string if they look like UTF-8 text, or else keeps them. */

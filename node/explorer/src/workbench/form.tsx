@@ -1,6 +1,6 @@
 // The form with which the explorer's page for a shared object asks for typed values, such as a
 // method's arguments, and optionally for an amount of money. editor.tsx renders the inputs, and
-// draft.ts validates their contents, which are called the draft.
+// draft.ts validates their contents.
 import { type ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { type Currency, type Plain } from "../../../../sdk/typescript/src/index.js";
@@ -17,9 +17,7 @@ interface FormProps {
   fields: Named[];
   /** Adds an input for money, with the id `input-NAME--pay`. An empty optional amount is 0. */
   money?: "required" | "optional";
-  /** The label of the submit button. */
   action: string;
-  /** Whether the submit button is highlighted. */
   isPrimary?: boolean;
   /** Whether a request is in progress. The form ignores its buttons meanwhile. */
   busy?: boolean;
@@ -33,8 +31,7 @@ interface FormProps {
 
 /**
  * Returns the hint for the money input: the currency's name and, if the typed amount is valid, its
- * value in base units, the ledger's smallest unit. The user needs that value because programs state
- * their prices in base units.
+ * value in base units. The user needs that value because programs state their prices in base units.
  */
 function unitHint(amount: string, currency?: Currency): string {
   if (!currency) return "base units";

@@ -1,11 +1,8 @@
-// Shows an object's gas in the workbench, the explorer's page for one shared object: how much is
-// left, whose calls it pays for, and what each method costs. The user can also buy more. All of
-// this appears only on a network with prices.
+// Shows an object's gas in the workbench: how much is left, whose calls it pays for, and what each
+// method costs. The user can also buy more. All of this appears only on a network with prices.
 //
 // Gas is bought with a payment to the registry, and its price follows from the network's payment
-// fee. A call is accepted only while its payer has at least `CALL_GAS`.
-//
-// `useBench` supplies the object, the network, and the caller: the key that the user has selected.
+// fee.
 import { useState } from "preact/hooks";
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
 import {
@@ -72,7 +69,6 @@ const NEW_SAMPLES_MAX = 10;
  */
 const gasHolder = (bench: Bench) => (isRegistry(bench) ? bench.caller.address : bench.address);
 
-/** Returns the mutators that users can call, split by whether their callers pay for them. */
 function mutatorsByPayer({ description }: Bench) {
   const all = description.methods.filter((one) => one.kind === "mutator" && isCallable(one));
   return {
@@ -97,16 +93,12 @@ async function fetchFunds(bench: Bench) {
   return {
     /** The owner of the gas. An object that another object created can use an ancestor's gas. */
     sponsor: info.sponsor,
-    /** Whether scheduled calls are waiting for more gas. */
     hasWaitingCalls: info.waits_for_gas,
     balance,
     /** The part of the balance that is reserved for members, so that guests cannot use it. */
     kept,
-    /** The maximum gas per second for each member. */
     member,
-    /** The maximum gas per second for all guests together. */
     guests,
-    /** The maximum gas that a guest's call may cost right now. */
     guestsAllowance: BigInt(info.guests_allowance),
   };
 }
@@ -146,7 +138,6 @@ export function useGas() {
 
 export type Gas = ReturnType<typeof useGas>;
 
-/** Renders an amount of gas, followed by its price in money. */
 export function GasWithPrice({ gas }: { gas: bigint }) {
   return (
     <>
@@ -174,7 +165,6 @@ function CallsLeft({ balance, samples }: { balance: bigint; samples: Sample[] })
   );
 }
 
-/** Renders the tile at the top of the page that shows what the object's remaining gas is worth. */
 export function GasLeft({ of: { funds, samples } }: { of: Gas }) {
   const bench = useBench();
   if (!bench.network.prices || isRegistry(bench)) return null;
@@ -193,10 +183,8 @@ export function GasLeft({ of: { funds, samples } }: { of: Gas }) {
   );
 }
 
-/** Returns the name of the form that buys gas for `gasHolder`, or for the caller. */
 const purchaseForm = (isOwnGas?: boolean) => (isOwnGas ? "buy-own-gas" : "buy-gas");
 
-/** Renders a button that takes the user to the form for buying gas. */
 function BuyButton({ isOwnGas }: { isOwnGas?: boolean }) {
   const show = () => {
     document.getElementById("gas")?.scrollIntoView();
@@ -352,7 +340,6 @@ const Rate = ({ of }: { of: bigint }) =>
     </>
   );
 
-/** Renders the object's gas balance, reserve and rates, or for the registry the caller's gas. */
 function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: Sample[] }) {
   const bench = useBench();
   const { sponsor, balance, kept, member, guests, guestsAllowance } = funds;
@@ -396,7 +383,6 @@ function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: 
   );
 }
 
-/** Renders a table with the mean gas and price of each method's recent successful calls. */
 function Costs({ samples }: { samples: Sample[] }) {
   const { description, network } = useBench();
   const costs = methodCosts(samples);

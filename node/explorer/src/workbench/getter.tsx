@@ -57,7 +57,6 @@ function LiveAnswer({ id, method, values }: { id: string; method: Method; values
   );
 }
 
-/** Renders a getter's live answer. If the getter needs arguments, a form asks for them first. */
 export function Getter({ method }: { method: Method }) {
   const [values, setValues] = useState<Plain[]>();
   const fields = method.arguments.filter((_, index) => index !== rangeArgumentIndex(method));

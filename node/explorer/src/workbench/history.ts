@@ -20,7 +20,6 @@ export type Fetch = (
   limit: number,
 ) => Promise<{ operations: Operation[]; next: bigint }>;
 
-/** One page of search results. */
 export interface Found {
   matches: Operation[];
   /** The ordinal of the newest operation that was examined, whether or not it matched. */

@@ -1,9 +1,8 @@
 // The "Presence" card on the explorer's page for a shared object.
 //
 // A program can have a presence field, which tracks the users who are online and holds a value for
-// each. Some programs accept calls only from those users. The card lets the caller, the key that
-// the user has selected, join that field. Joining opens a session, which the client library renews
-// until the user leaves or closes the tab.
+// each. Some programs accept calls only from those users. The card lets the caller join that field.
+// Joining opens a session, which the client library renews until the user leaves or closes the tab.
 import { useState } from "preact/hooks";
 import {
   type Plain,

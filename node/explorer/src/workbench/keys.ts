@@ -51,7 +51,6 @@ export function decodeKey(bytes: Uint8Array): Plain {
     const number = mask ? ~magnitude : magnitude;
     return Number.isSafeInteger(Number(number)) ? Number(number) : number;
   }
-  /** Reads one value of any kind, as listed at the top of this file. */
   function value(): Plain {
     const first = byte();
     if (first === 1) return null;

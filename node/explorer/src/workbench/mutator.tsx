@@ -1,5 +1,4 @@
-// The form for calling one mutator, on the explorer's page for a shared object. `useBench` supplies
-// the object, the network, and the caller: the key that the user has selected for signing.
+// The form for calling one mutator, on the explorer's page for a shared object.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { useState } from "preact/hooks";
 import { type Payment, type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
@@ -27,7 +26,6 @@ import { pay, PaymentFailure } from "./pay.js";
 import { TraceView, useTrace } from "./trace.js";
 import { Answer } from "./value.js";
 
-/** The result of a call or of its preview. */
 interface Outcome {
   answer?: Uint8Array;
   error?: SmtError;
@@ -94,7 +92,6 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     const { answer, ordinal } = await makeCall(bench, { ...call, payer });
     return { answer, ordinal: String(ordinal) };
   };
-  /** Sends the call, records its outcome and latency, and makes the rest of the page refresh. */
   const submit = async (values: Plain[], amount: bigint) => {
     const start = performance.now();
     setLast({ busy: true });

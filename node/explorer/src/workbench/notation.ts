@@ -18,7 +18,6 @@ import {
 } from "./description.js";
 import { type Picture, pictureOf } from "./picture.js";
 
-/** A piece of a formatted value. */
 export interface Token {
   /** A `sign` is punctuation, a `name` labels a field, and a `word` is a variant or a boolean. */
   kind: "sign" | "name" | "word" | "number" | "text" | "bytes" | "address";
@@ -51,7 +50,6 @@ export function typed(type: Type | undefined, bytes: Uint8Array, read = decode):
   }
 }
 
-/** The maximum nesting depth of a value without a type. */
 const DEPTH_MAX = 40;
 /**
  * The budget for checking a value's type: a fixed number of steps, plus some for each byte. A value
@@ -168,7 +166,6 @@ export function* tokens({ type, plain }: Typed, prefix: string): Generator<Token
   }
 }
 
-/** Yields `open`, the tokens that `write` gives for each item with commas between, and `close`. */
 function* enclosed<T>(
   open: string,
   items: T[],
@@ -199,7 +196,6 @@ function listTokens(
   });
 }
 
-/** Formats a struct as `{ name: value }`, or as `(a, b)` if its fields are unnamed. */
 function structTokens(fields: Named[], parts: Plain, prefix: string): Iterable<Token> {
   if (areUnnamed(fields))
     return enclosed("(", fields, ")", (_, index) => tokens(partOf(fields, parts, index), prefix));

@@ -1,6 +1,5 @@
 // The explorer's page for one operation of a shared object. It shows the call, its outcome and
-// cost, and its changes to the object's state. `useBench` supplies the object, and `inspect` calls
-// an RPC method about that object.
+// cost, and its changes to the object's state.
 import { type Operation, type Sent, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { readOperation } from "../../../../sdk/typescript/src/operation.js";
 import { useAsked } from "../net.js";
@@ -29,7 +28,6 @@ import { typed } from "./notation.js";
 import { TraceView, useTrace } from "./trace.js";
 import { Answer } from "./value.js";
 
-/** The label for the caller's address, by what caused the operation. */
 const CALLER_LABELS = {
   signed: "Caller",
   payment: "Payment from",
@@ -57,7 +55,6 @@ async function fetchOperation(bench: Bench, id: string): Promise<Operation> {
   return found;
 }
 
-/** Renders one reply, payment or message that the operation sent, with its amount and recipient. */
 const sentLine = ({ to, amount, method, reply }: Sent) => (
   <div>
     {reply ? "a reply" : method === undefined ? "a payment" : "a message"}
@@ -125,7 +122,6 @@ function Details({ of }: { of: Operation }) {
   );
 }
 
-/** Fetches the operation whose id or ordinal is `id`, and renders its page. */
 export function OperationView({ id }: { id: string }) {
   const bench = useBench();
   const { reply, error } = useAsked(() => fetchOperation(bench, id), id);

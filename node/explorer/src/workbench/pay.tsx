@@ -1,6 +1,5 @@
-// Makes payments from the explorer's page for a shared object. `Pay` is the card for a plain
-// payment to the object. The forms that buy gas or call a method with money also use `pay` and
-// `PaymentFailure`. The payer is always the caller: the key that the user has selected on the page.
+// Makes payments from the explorer's page for a shared object. The payer is always the caller: the
+// key that the user has selected on the page.
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { useState } from "preact/hooks";
 import {

@@ -3,7 +3,6 @@
 // the image's header declares a limited size.
 import { base64 } from "@scure/base";
 
-/** An image file, with its dimensions in pixels. */
 export interface Picture {
   format: "PNG" | "JPEG" | "WebP";
   width: number;
@@ -36,7 +35,6 @@ export function pictureOf(bytes: Uint8Array): Picture | undefined {
   }
 }
 
-/** Returns a `data:` URL for the picture. */
 export const urlOf = ({ format, bytes }: Picture) =>
   `data:image/${format.toLowerCase()};base64,${base64.encode(bytes)}`;
 

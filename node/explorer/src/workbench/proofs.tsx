@@ -1,10 +1,7 @@
 // Shows which data on the explorer's page for a shared object the browser has verified.
 //
-// An object's state consists of key-value entries. The "Proof" column checks each displayed entry
-// against the signed state, which is the state under a certified snapshot header. Each entry needs
-// its own Merkle proof, so the column appears only when the user asks for it.
-//
-// `Claim` renders the label for verified data, and `Reported` the label for unverified data.
+// The "Proof" column checks each displayed entry against the signed state. Each entry needs its own
+// Merkle proof, so the column appears only when the user asks for it.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
@@ -19,7 +16,6 @@ import { useBench } from "./bench.js";
  */
 export const ProvenProgram = createContext<Verified<unknown> | undefined>(undefined);
 
-/** Renders a label that tells whether the names and types of the object's methods are verified. */
 export function MethodsMark() {
   const program = useContext(ProvenProgram);
   return program ? (

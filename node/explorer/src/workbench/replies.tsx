@@ -69,7 +69,6 @@ function Retry({ number }: FailedReply) {
 const NOTE =
   "The method that takes each of these replies has failed. Anybody can run it again once the cause is gone.";
 
-/** Renders a table of failed replies, each with a link to its operation and a retry button. */
 export function FailedReplies({ of }: { of: FailedReply[] }) {
   const { address, description } = useBench();
   const columns: Column<FailedReply>[] = [

@@ -16,7 +16,6 @@ import {
 import { inspect, useLive } from "./bench.js";
 import { Call } from "./call.js";
 
-/** A call in the reply of `smt_getScheduledCalls`. */
 interface ScheduledCall {
   id: string;
   method: number;
@@ -58,7 +57,6 @@ const COLUMNS: Column<ScheduledCall>[] = [
 const NOTE =
   "A program can cancel or postpone a call. Presence postpones its sweep until the next session expires.";
 
-/** Renders the object's next scheduled calls, five per page, and keeps them up to date. */
 export function Scheduled() {
   // `inspect` calls an RPC method about the page's object, and `useLive` keeps the result current.
   const { reply, error } = useLive((bench) =>

@@ -1,11 +1,8 @@
 // The "State" card on the explorer's page for a shared object. It shows the fields that the
 // object's program declares, by reading the stored key-value entries directly, without getters.
+// entries.ts has their layout.
 //
-// Each field has a head entry. A field with a single value stores that value there. A collection,
-// such as a list or table, stores its length there, and has a further entry for each element, or
-// row. entries.ts has the layout. The keys of entries are hex strings throughout this file.
-//
-// `inspect` calls an RPC method about the object, and `useLive` keeps a result up to date.
+// The keys of entries are hex strings throughout this file.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { ArrowDownUp, Search } from "lucide";
 import { useState } from "preact/hooks";
@@ -53,7 +50,6 @@ async function entryAt(bench: Bench, key: string): Promise<Entry | undefined> {
   return first?.key === key ? first : undefined;
 }
 
-/** Fetches the head entries of all declared fields. */
 async function readHeads(bench: Bench): Promise<Heads> {
   const heads: Heads = new Map();
   // Fetch them one at a time, because a node limits the concurrent requests of a connection.
@@ -64,7 +60,6 @@ async function readHeads(bench: Bench): Promise<Heads> {
   return heads;
 }
 
-/** Selects one page of a collection's rows. */
 interface Range {
   descending: boolean;
   /** The key at which the first page starts, inclusive, if the user has used "Go to key". */
@@ -266,11 +261,6 @@ function SingleValues({
   );
 }
 
-/**
- * Renders the card: first the collections, then the single values. If the object declares no
- * fields, its raw entries are listed instead. On an open network, a button turns on the
- * verification of each displayed entry by a Merkle proof.
- */
 export function State() {
   const {
     description: { state },

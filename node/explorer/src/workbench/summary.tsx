@@ -1,5 +1,4 @@
-// The top of the explorer's page for a shared object. It shows notices about upgrades and failures,
-// and tiles with the object's balance, gas, storage, scheduled calls, owner and program.
+// The top of the explorer's page for a shared object.
 import { SmtError } from "../../../../sdk/typescript/src/index.js";
 import { type Resources } from "../gas.js";
 import { type Reply } from "../net.js";
@@ -56,7 +55,6 @@ export interface ObjectInfo {
   };
 }
 
-/** Renders a live tile with the object's storage use, its quota, and the deposit paid for that. */
 function Storage() {
   const { reply } = useLive(({ connection, address }) =>
     connection.call<Resources>("smt_getResources", { address }).then(({ storage }) => storage),
@@ -96,7 +94,6 @@ function Storage() {
   );
 }
 
-/** Renders a warning about a failed scheduled call, with its error and its next attempt, if any. */
 function ScheduleError({
   of: { method, failures, ordinal, error, next_us },
 }: {

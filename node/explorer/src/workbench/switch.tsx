@@ -1,5 +1,4 @@
-// A segmented control. The explorer's page for a shared object uses it wherever the user picks one
-// of a few options, such as the key to sign with.
+// A segmented control.
 import { type ComponentChildren } from "preact";
 
 interface SwitchProps<Id> {
@@ -11,7 +10,6 @@ interface SwitchProps<Id> {
   choose: (id: Id) => void;
 }
 
-/** Renders a button for each option, with `current` pressed. A click passes its id to `choose`. */
 export const Switch = <Id extends string>({ label, of, current, choose }: SwitchProps<Id>) => (
   <div class="switch" role="group" aria-label={label}>
     {of.map(([id, name]) => (

@@ -1,10 +1,6 @@
-// Renders a program's values, such as arguments, answers and state, in the explorer. `Value`
-// renders a value inline, `Answer` renders it as a block, and `valueColumns` spreads it over the
-// columns of a table.
+// Renders a program's values, such as arguments, answers and state, in the explorer.
 //
-// The input is a `Typed`: decoded CBOR (`plain`) with its declared `type`, which is absent if it is
-// unknown or does not match. notation.ts formats that as tokens, such as numbers, field names and
-// punctuation. Text is untrusted, so `foreign` replaces its invisible control characters.
+// notation.ts formats them as tokens.
 import { useContext, useMemo, useState } from "preact/hooks";
 import { type Plain } from "../../../../sdk/typescript/src/index.js";
 import { Address, type Column, foreign, NetworkContext, size, Table, useSlice } from "../ui.js";
@@ -134,10 +130,8 @@ export function valueColumns<Row>(
   return fields.map((field, index) => valueColumn(field.name, (row) => part(valueOf(row), index)));
 }
 
-/** The number of rows per page when an answer is shown as a table. */
 export const ANSWER_ROWS = 5;
 
-/** Renders a list of structs of `type` as a paginated table with a column for each field. */
 function StructTable({ label, type, items }: { label: string; type: Type; items: Plain[] }) {
   const { slice, pager } = useSlice(items, ANSWER_ROWS, "item");
   return (
@@ -173,7 +167,6 @@ export function Answer({ label, of }: { label: string; of: Typed }) {
   );
 }
 
-/** Renders a struct's fields, with a name and a value on each line. */
 const FieldLines = ({ of }: { of: [string, Typed][] }) => (
   <dl class="lines">
     {of.map(([name, value]) => (

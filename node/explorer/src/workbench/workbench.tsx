@@ -2,11 +2,7 @@
 // part of the explorer, and `smt-node object dev` serves it too.
 //
 // The page is generated from the object's description: the fields, methods and types that its
-// program declares. This file loads the object, provides the context that all cards of the page
-// share (`bench`, see bench.ts), and lays out those cards.
-//
-// On a closed network, only an object's owner may see its state and operations. `mayInspect` tells
-// whether this user may see them.
+// program declares. This file provides the context that all cards of the page share (bench.ts).
 import "./workbench.css";
 import { Lock } from "lucide";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -76,7 +72,6 @@ export function Workbench({ address: name, operation, node }: Props) {
   }
 }
 
-/** Renders the page while the object is unavailable: the error, or else a loading indicator. */
 const Placeholder = ({ address, error }: { address: string; error?: SmtError }) => (
   <Page title="Object" subtitle={<Id of={address} full />}>
     <Trouble of={error} what="This object" />
@@ -154,7 +149,6 @@ function ObjectLoader({ address, operation, node, network }: Props & { network: 
   );
 }
 
-/** Renders the notice that replaces the state and operations if the user may not see them. */
 const OwnerOnlyNotice = () => (
   <Card>
     <Empty icon={Lock}>
@@ -191,9 +185,9 @@ function Shortcuts() {
 }
 
 /**
- * Lays out all cards of the object's page. It also compares the description that the node reported
- * with the description in the program that the browser has verified. The mutators' forms need the
- * result, because they do not sign with the user's own keys for an unverified description.
+ * Lays out the cards. It also compares the description that the node reported with the description
+ * in the program that the browser has verified. The mutators' forms need the result, because they
+ * do not sign with the user's own keys for an unverified description.
  */
 function ObjectView({
   info,
