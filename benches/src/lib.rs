@@ -9,7 +9,6 @@
 //! | [`crossing`] | what payments cost that leave their shard, and what a relay does |
 //! | [`peers`] | writes, reads and watchers beside etcd and PostgreSQL |
 //! | [`hostile`] | payments, a chat and a shielded pool while strangers attack them and their shard |
-//! | [`testnet`] | a network under load whose replicas are killed, upgraded or replaced |
 //! | [`proofs`] | what a recursive proof costs |
 //! | [`measure`] | what the kernel and the machine say about a run |
 //! | [`result`] | one run's outcome: the JSON file |
@@ -27,4 +26,3 @@ pub mod posts;
 pub mod proofs;
 pub mod report;
 pub mod result;
-pub mod testnet;

@@ -70,9 +70,6 @@ enum Command {
         #[arg(long, value_name = "N")]
         count: u32,
     },
-    /// A network under load whose replicas are killed, upgraded or replaced, for scripts/test
-    /// testnet.
-    Testnet(smt_bench::testnet::Options),
     /// What a recursive proof costs: one circuit, one proof after another.
     Proofs(smt_bench::proofs::Options),
     /// Write what ark-circom and snarkjs need to prove the same as we do.
@@ -120,7 +117,6 @@ fn main() -> ExitCode {
             smt_bench::hostile::remote::run(&options).map(|()| ExitCode::SUCCESS)
         }
         Command::Accounts { level, count } => Ok(accounts(level, count)),
-        Command::Testnet(options) => smt_bench::testnet::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Proofs(options) => proofs(&options),
         Command::Yardsticks(options) => {
             smt_bench::proofs::yardsticks::write(&options).map(|()| ExitCode::SUCCESS)

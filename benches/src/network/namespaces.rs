@@ -24,7 +24,7 @@ pub struct Links {
 
 impl Links {
     /// Starts `shaper` and waits until its namespaces exist. It removes them when it ends.
-    pub(crate) fn start(&self, shaper: &Path, nodes: usize, log: &Path) -> Result<Process> {
+    pub(super) fn start(&self, shaper: &Path, nodes: usize, log: &Path) -> Result<Process> {
         let Links { delay_ms, jitter_ms, loss, seed } = self;
         let flags = format!(
             "--nodes {nodes} --delay-ms {delay_ms} --jitter-ms {jitter_ms} --loss {loss} --seed \
@@ -40,13 +40,13 @@ impl Links {
 }
 
 /// The address of the namespace at `index`.
-pub(crate) fn host(index: usize) -> String {
+pub(super) fn host(index: usize) -> String {
     format!("10.77.0.{}", index.saturating_add(1))
 }
 
 /// Runs the program and arguments of `command` in the namespace at `index`, under the same process
 /// id.
-pub(crate) fn inside(index: usize, command: &Command) -> Command {
+pub(super) fn inside(index: usize, command: &Command) -> Command {
     let mut inside = Command::new("ip");
     inside
         .args(["netns", "exec", &format!("smt{index}")])

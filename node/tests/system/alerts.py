@@ -7,51 +7,41 @@ The rules are first checked with promtool. Prometheus then gets a copy in which 
 seconds.
 """
 
-import contextlib
 import json
 import os
 import re
 import shutil
-import signal
 import sys
-import tempfile
 import time
-from pathlib import Path
 
 from smt_client import Key
 from smt_client.key import address_bytes, address_text
 
 from . import launcher
-from .archive import PREFIX, Net, check
-from .launcher import HOST, ROOT, until
+from .launcher import HOST, ROOT, check, until
+from .rig import PREFIX, Network
 
 DEPLOY = ROOT / "node/deploy"
 RULES = (DEPLOY / "alerts.yml").read_text()
 SLOW_SYNC = "#include <unistd.h>\n#include <sys/syscall.h>\nint fdatasync(int fd) { usleep(150000); return syscall(SYS_fdatasync, fd); }\n"
 
 
-class Watched(Net):
+class Watched(Network):
     """Three shards, and a follower that is the faucet."""
 
-    def __init__(self, stack, replicas):
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        self.replicas = replicas
-        faucet = re.search(r"smttest1\w+", launcher.smt("faucet", "--new", folder / "faucet.key"))[
-            0
-        ]
-        super().__init__(
-            folder,
-            3,
-            200,
-            0,
-            "--account",
-            f"{address_text(address_bytes(faucet, 'smttest'), 'smtdev')}=1000000",
-        )
-        stack.callback(lambda: launcher.kill(*self.processes.values()))
-        self.fired, self.port = set(), launcher.reserve_ports(1)[0]
-        for seat in self.seats:
-            self.start(seat)
-        self.start_faucet(1000)
+    def start(self, replicas):
+        folder = self.folder
+        faucet = re.search(r"smttest1\w+", self.smt("faucet", "--new", "faucet.key"))[0]
+        account = address_text(address_bytes(faucet, "smttest"), PREFIX)
+        self.found(3, replicas, 200, "--account", f"{account}=1000000")
+        self.add_follower("--faucet-key", "faucet.key")
+        self.introduce()
+        self.fired, self.port = set(), next(self.free_ports)
+        for node in self.nodes:
+            node.command += ["--retain-epochs", 64]
+        for node in self.replicas:
+            node.start()
+        self["follower"].start("--faucet-daily", 1000)
         self.wait_until_ready()
         (folder / "alerts.yml").write_text(
             re.sub(
@@ -60,7 +50,7 @@ class Watched(Net):
                 RULES,
             )
         )
-        targets = json.dumps([self.url(seat)[7:] for seat in self.processes])
+        targets = json.dumps([node.endpoint for node in self.nodes])
         config = re.sub(
             r"(?<=targets: ).*",
             targets,
@@ -73,19 +63,7 @@ class Watched(Net):
             "--storage.tsdb.path=tsdb",
             f"--web.listen-address={HOST}:{self.port}",
         ]
-        stack.enter_context(launcher.Process(*words, log=folder / "prometheus.log", cwd=folder))
-
-    def start(self, seat, *flags, **variables):
-        usual, self.env = self.env, self.env | variables
-        super().start(seat, "--retain-epochs", 64, *flags)
-        self.env = usual
-
-    def start_faucet(self, daily, *flags):
-        self.start("follower", "--faucet-key", "faucet.key", "--faucet-daily", daily, *flags)
-
-    def restart(self, seat, *flags, **variables):
-        self.stop(seat)
-        self.start(seat, *flags, **variables)
+        self.machine.spawn("prometheus", *words)
 
     def query(self, expression):
         status, text = launcher.request(
@@ -103,13 +81,13 @@ class Watched(Net):
 
     def expect(self, fault, **seats):
         """Waits until each of these alerts fires for its seat."""
-        wanted = {(name, self.url(seat)[7:]) for name, seat in seats.items()}
+        wanted = {(name, self[seat].endpoint) for name, seat in seats.items()}
         until(f"{fault}: {wanted}", lambda: wanted <= self.firing(), pause=0.5)
         self.fired |= set(seats)
         check(True, f"{fault} raises {', '.join(seats)}")
 
     def expect_healthy(self, seconds):
-        count = len(self.processes)
+        count = len(self.running())
         until("Prometheus sees all nodes", lambda: len(self.query("smt_build_info")) == count)
         for _ in range(seconds):
             time.sleep(1)
@@ -138,14 +116,14 @@ def cause_fork(net):
     with 2-2. Then 2-1 meets 2-2."""
 
     def make_cuts(partner, beyond=0):
-        net.start("2-0")
-        net.start(partner)
-        launcher.wait_until_ready(net.url("2-0"), net.url(partner))
-        goal = max(beyond, net.metric(partner, "smt_epoch")) + 5
-        until(f"{partner} reaches epoch {goal}", lambda: net.metric(partner, "smt_epoch") >= goal)
-        net.stop("2-0")
-        reached = net.metric(partner, "smt_epoch")
-        net.stop(partner)
+        net["2-0"].start()
+        net[partner].start()
+        net.wait_until_ready(net["2-0"], net[partner])
+        goal = max(beyond, net[partner].metric("smt_epoch")) + 5
+        until(f"{partner} reaches epoch {goal}", lambda: net[partner].metric("smt_epoch") >= goal)
+        net["2-0"].stop()
+        reached = net[partner].metric("smt_epoch")
+        net[partner].stop()
         return reached
 
     # The other shards stop too, because their gossip could pass the headers of the first history to
@@ -153,13 +131,13 @@ def cause_fork(net):
     net.stop()
     shutil.copytree(net.folder / "2-0", net.folder / "backup")
     reached = make_cuts("2-1")
-    shutil.rmtree(net.folder / "2-0")
+    net["2-0"].lose_disk()
     (net.folder / "backup").rename(net.folder / "2-0")
     # The second history is longer, so 2-1 fetches a cut that does not extend its own. It answers
     # with its newest header, in which 2-2 finds the conflicting signature of 2-0.
     make_cuts("2-2", beyond=reached)
-    net.start("2-1")
-    net.start("2-2")
+    net["2-1"].start()
+    net["2-2"].start()
 
 
 def cause_faults(net):
@@ -167,20 +145,17 @@ def cause_faults(net):
 
     # These faults do not affect each other.
     (net.folder / "slow_sync.c").write_text(SLOW_SYNC)
-    net.restart("0-0", LD_PRELOAD=net.library(net.folder / "slow_sync.c"))
-    net.restart(
-        "1-0",
-        LD_PRELOAD=net.library(ROOT / "node/tests/all/support/wrongclock.c"),
-        WRONGCLOCK_S="60",
-    )
-    net.restart("2-0", "--disk-reserve-mib", (shutil.disk_usage(net.folder).free >> 20) - 1000)
-    net.stop("follower")
-    shutil.rmtree(net.folder / "follower")
+    net["0-0"].restart(settings={"LD_PRELOAD": net.library(net.folder / "slow_sync.c")})
+    clock = net.library(ROOT / "node/tests/all/support/wrongclock.c")
+    net["1-0"].restart(settings={"LD_PRELOAD": clock, "WRONGCLOCK_S": "60"})
+    net["2-0"].restart("--disk-reserve-mib", (shutil.disk_usage(net.folder).free >> 20) - 1000)
+    net["follower"].stop()
+    net["follower"].lose_disk()
     until(
         "the replicas have pruned",
-        lambda: min(net.metric(seat, "smt_first_epoch") for seat in net.seats) > 0,
+        lambda: min(node.metric("smt_first_epoch") for node in net.replicas) > 0,
     )
-    net.start_faucet(2_000_000, "--archive", "archive")
+    net["follower"].start("--faucet-daily", 2_000_000, "--archive", "archive")
     net.smt("seat", "approve", "--fuel-per-second", 50_000_000, "--state", "2-1", "--confirm")
     net.expect("a slow disk", SmtDiskSlow="0-0")
     net.expect("a wrong clock", SmtClockWrong="1-0", SmtNodeNotReady="1-0")
@@ -190,24 +165,24 @@ def cause_faults(net):
     net.expect("an approval", SmtChangeApproved="2-2")
     net.smt("seat", "withdraw", "--budgets", "--state", "2-1")
     for seat in ("0-0", "1-0", "2-0"):
-        net.restart(seat)
-    net.stop("follower")
-    net.start_faucet(1000)
+        net[seat].restart()
+    net["follower"].stop()
+    net["follower"].start("--faucet-daily", 1000)
     net.expect_quiet()
     check(True, "the alerts end with their faults")
 
     def lose_disk(seat):
-        net.stop(seat)
+        net[seat].stop()
         shutil.rmtree(net.folder / seat / "store")
-        net.smt("init", "--first-start", "--state", seat)
-        net.start(seat)
+        net[seat].permit_first_start()
+        net[seat].start()
 
     lose_disk("0-1")
     net.expect(
         "a lost disk whose node is still connected", SmtSeatSilent="0-0", SmtReplicaStopped="0-1"
     )
     check(not any(name == "SmtNoQuorum" for name, _ in net.firing()), "the shard keeps its quorum")
-    net.stop("0-2")
+    net["0-2"].stop()
     net.expect("a second loss", SmtNodeDown="0-2", SmtNoQuorum="0-0", SmtShardSilent="1-0")
 
     cause_fork(net)
@@ -220,65 +195,64 @@ def cause_fraud(net):
     addresses = (Key.make().address(PREFIX) for _ in range(1000))
     thief = next(address for address in addresses if net.shard_of(address) == "0")
     payer = next(address for address in addresses if net.shard_of(address) == "1")
-    victims = [seat for seat in net.seats if seat.startswith("0-")]
-    peers = [f"/ip4/{HOST}/tcp/{net.ports[seat][1]}/p2p/{net.peers[seat]}" for seat in victims]
+    peers = [node.address() for node in net.shards[0]]
 
     def forge(epoch, metric, least):
         def has_worked():
             forger = os.environ["SMT_TEST_FORGER"]
             launcher.run(forger, net.folder / "net", 1, epoch, payer, thief, 32_000, *peers)
-            return net.metric("0-0", metric) >= least
+            return net["0-0"].metrics().get(metric, 0) >= least
 
         until(f"a forged header changes {metric}", has_worked)
 
-    net.restart("2-0", "--archive", "archive")
+    net["2-0"].restart("--archive", "archive")
     net.expect_healthy(10)
     (net.folder / "archive").rename(net.folder / "moved")
     (net.folder / "archive").touch()
-    net.stop("1-3")
+    net["1-3"].stop()
     forge(1_000_000, 'smt_payments_total{stage="credited"}', 1)
     credited = time.monotonic()
-    account = launcher.call(net.url("0-0"), "smt_getAccount", {"address": thief})
+    account = net["0-0"].call("smt_getAccount", {"address": thief})
     check(account["balance"] == "32000", "a header signed with development keys forges a credit")
     net.expect("a forged credit", SmtChannelUnmatched="1-0")
     print(f"the alert has come after {time.monotonic() - credited:.0f} s")
-    reasons = launcher.call(net.url("1-0"), "smt_nodeInfo")["readiness_reasons"]
+    reasons = net["1-0"].call("smt_nodeInfo")["readiness_reasons"]
     check(any("shard 0 is unmatched" in reason for reason in reasons), "`status` shows the channel")
-    check("a channel is unmatched" in (net.folder / "1-0.log").read_text(), "the log shows it")
+    check("a channel is unmatched" in net["1-0"].log(), "the log shows it")
     net.expect("a header that declares it", SmtFalseSum="0-0")
     net.expect("a partner that is down", SmtPartnerSilent="0-3")
     net.expect("an archive that cannot be written", SmtArchiveBehind="2-0")
     forge(1_000_000, "smt_other_shard_forked", 1)
     net.expect("a second header for one epoch", SmtOtherShardForked="0-0")
 
-    net.stop("1-2")
+    net["1-2"].stop()
     net.expect(
         "an unmatched channel without cuts", SmtChannelInDoubt="1-0", SmtChannelStaysUnmatched="1-0"
     )
-    net.processes["2-3"].send_signal(signal.SIGSTOP)
-    paused = net.metric("2-1", "smt_epoch")
-    net.restart("2-0")
-    until("the others have pruned", lambda: net.metric("2-1", "smt_first_epoch") > paused + 20)
-    net.processes["2-3"].send_signal(signal.SIGCONT)
+    net["2-3"].pause()
+    paused = net["2-1"].metric("smt_epoch")
+    net["2-0"].restart()
+    until("the others have pruned", lambda: net["2-1"].metric("smt_first_epoch") > paused + 20)
+    net["2-3"].resume()
     net.expect("a replica that is starved of cuts", SmtCutsSkipped="2-3")
 
-    clock, seats = net.library(ROOT / "node/tests/all/support/wrongclock.c"), net.seats[-4:]
-    for variables in ({"LD_PRELOAD": clock, "WRONGCLOCK_S": "3600"}, {}):
-        net.stop(*seats)
-        for seat in seats:
-            net.start(seat, **variables)
-        launcher.wait_until_ready(*map(net.url, seats))
+    clock = net.library(ROOT / "node/tests/all/support/wrongclock.c")
+    for settings in ({"LD_PRELOAD": clock, "WRONGCLOCK_S": "3600"}, {}):
+        net.stop(*net.shards[2])
+        for node in net.shards[2]:
+            node.start(settings=settings)
+        net.wait_until_ready(*net.shards[2])
     net.expect("cuts that were stamped an hour ahead", SmtTimeAhead="2-1")
     return net.fired
 
 
 def main():
-    launcher.exit_on_signals()
     check_files()
     unfired = set(re.findall(r"alert: (\w+)", RULES))
     for cause, replicas in ((cause_fraud, 4), (cause_faults, 3)):
-        with contextlib.ExitStack() as stack:
-            unfired -= cause(Watched(stack, replicas))
+        with Watched() as net:
+            net.start(replicas)
+            unfired -= cause(net)
     # Only a bug makes replicas compute different states. Proofs and new seats take long, so Rust's
     # tests check those two metrics. alerts.test.yml covers the rules of all three.
     others = {"SmtHeadersMissing", "SmtProofOverdue", "SmtSeatLost"}

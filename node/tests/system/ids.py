@@ -23,17 +23,11 @@ from smt_client.payment import Record, Terms
 from smt_client.request import id_at, parse_id
 
 from . import launcher
-from .launcher import HOST, ROOT, Failed, until
+from .launcher import HOST, ROOT, Failed, check, until
 
 PREFIX, FUNDS, SEATS, RETAINED, ORDERS = "smtdev", 10**6, range(4), 100, 200
 #: The client pays at most so many orders between two kills.
 ORDERS_BETWEEN_KILLS_MAX = 5
-
-
-def check(is_true, what):
-    if not is_true:
-        raise Failed(what)
-    print(f"  ok: {what}", flush=True)
 
 
 class Net:

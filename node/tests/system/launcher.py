@@ -2,7 +2,7 @@
 names the program.
 
 It needs only the standard library. Its counterparts are node/tests/harness for Rust, and
-sdk/typescript/test/launcher.mjs.
+sdk/typescript/test/launcher.mjs. `rig` builds networks under faults on it.
 """
 
 import contextlib
@@ -31,6 +31,12 @@ STOP_SECONDS = 30
 
 class Failed(AssertionError):
     """A command, a wait or a check has failed."""
+
+
+def check(is_true, what):
+    if not is_true:
+        raise Failed(what)
+    print(f"  ok: {what}", flush=True)
 
 
 # --- Waiting --------------------------------------------------------------------------------------

@@ -6,24 +6,20 @@ each node levels off. One replica keeps an archive, and a follower starts from a
 It takes under four minutes, and prints each node's memory and caches.
 """
 
-import contextlib
 import itertools
 import os
 import sys
-import tempfile
 import time
-from pathlib import Path
 from statistics import mean
 
 import cbor2
 from smt_client import Connection, Key, SharedObject, form
 
-from . import launcher
-from .archive import RETAINED, Load, Net, check
-from .launcher import until
+from .launcher import check, until
+from .rig import Load, Network
 
 MIB = 1 << 20
-CACHE_MIB, SECONDS = 16, 200
+CACHE_MIB, RETAINED, SECONDS = 16, 64, 200
 #: The range for each cache's peak, as a part of its size. The store empties its write buffer at a
 #: quarter, and RocksDB cannot evict blocks while they are in use.
 PEAKS = {"accounts": (0.9, 1), "objects": (0.9, 1), "getters": (0.9, 1), "store": (0.25, 1.25)}
@@ -36,15 +32,15 @@ PUT, GET = 1, 4
 def use_table(net, load, name):
     """Overwrites 25 values in turn, so that the state does not grow, and reads each of them at
     every replica."""
-    table = launcher.call(net.url(net.seats[0]), "smt_nodeInfo")["object"]
-    with Connection(net.urls("root")) as connection:
+    table = net["root-0"].call("smt_nodeInfo")["object"]
+    with Connection([node.url for node in net.replicas]) as connection:
         writer = SharedObject(connection, table, Key.make())
         for key in itertools.cycle(f"{name} {number}" for number in range(25)):
             values = [key, os.urandom(5_000).hex()]
             writer.change(PUT, form.tuple(form.string, form.string), values, form.unit)
             read = {"object": table, "method": GET, "arguments": cbor2.dumps([key]).hex()}
-            for seat in net.seats:
-                launcher.call(net.url(seat), "smt_readObject", read)
+            for node in net.replicas:
+                node.call("smt_readObject", read)
             if load.stops.wait(0.15):
                 return
 
@@ -52,25 +48,30 @@ def use_table(net, load, name):
 def measure(net):
     """Runs the load, and returns each node's metrics of every second."""
     flags = ["--cache-mib", CACHE_MIB, "--retain-epochs", RETAINED]
-    for seat in net.seats:
-        net.start(seat, *flags, *(["--archive", "archive"] if seat == net.seats[0] else []))
+    net.found(shards=1, replicas=3, epoch_ms=200, payers=4)
+    follower = net.add_follower("--follow", "root")
+    net.introduce()
+    first, *others = net.replicas
+    first.start(*flags, "--archive", "archive")
+    for node in others:
+        node.start(*flags)
     net.wait_until_ready()
     load = Load(net, seed=1, size=20, seconds=0.2)
     for name in "abcd":
         load.spawn(use_table, net, load, name)
     until(
         "the replicas without an archive prune",
-        lambda: all(net.metric(seat, "smt_first_epoch") > 1 for seat in net.seats[1:]),
+        lambda: all(node.metric("smt_first_epoch") > 1 for node in others),
         pause=0.5,
     )
-    net.start("follower", "--follow", "root", *flags)
-    net.processes["follower"].wait_for("continues from a fetched state")
+    follower.start(*flags)
+    follower.process.wait_for("continues from a fetched state")
 
-    samples, end = {seat: [] for seat in net.processes}, time.monotonic() + SECONDS
+    samples, end = {node.name: [] for node in net.nodes}, time.monotonic() + SECONDS
     while time.monotonic() < end:
         for seat, series in samples.items():
-            net.processes[seat].check_running()
-            series.append(launcher.metrics(net.url(seat)))
+            net[seat].process.check_running()
+            series.append(net[seat].metrics())
         time.sleep(1)
     load.stop()
     return samples
@@ -105,15 +106,12 @@ def judge(seat, series):
 
 
 def main():
-    launcher.exit_on_signals()
     # The kernel fills up huge pages for an hour, which would look like growth with traffic.
     os.environ["MIMALLOC_ALLOW_THP"] = "0"
     # By default the allocator holds 40 to 60 MiB of freed memory. That amount rises and falls by
     # more than the bound on growth, so it could both hide a leak and look like one.
     os.environ["MIMALLOC_PURGE_DELAY"] = "0"
-    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
-        net = Net(Path(folder), shards=1, epoch_ms=200, payers=4)
-        stack.callback(lambda: launcher.kill(*net.processes.values()))
+    with Network() as net:
         samples = measure(net)
     checks = [
         (ok, f"{seat}: {text}") for seat in samples for ok, text in judge(seat, samples[seat])

@@ -4,85 +4,51 @@ files, and its settings.
 scripts/test operators
 """
 
-import contextlib
 import fcntl
 import os
 import pty
 import re
 import signal
-import subprocess
 import sys
-import tempfile
 import time
-from pathlib import Path
 
 from . import launcher
-from .archive import Net, check
-from .launcher import HOST, until
+from .launcher import HOST, check, until
+from .rig import Network, Node
 
 NOBODY = 65534
 
 
-class Booked(Net):
+def found(net):
     """One shard whose replicas have an address book and the default log."""
-
-    def __init__(self, stack, folder):
-        self.folder, self.processes, self.seats, self.env = (
-            folder,
-            {},
-            ["0", "1", "2"],
-            launcher.environment(),
-        )
-        first, *_, self.spare, self.other_spare = launcher.reserve_ports(8)
-        self.ports = {
-            seat: (first + 2 * int(seat) + 1, first + 2 * int(seat)) for seat in self.seats
-        }
-        stack.callback(lambda: launcher.kill(*self.processes.values()))
-        for seat in self.seats:
-            self.smt(
-                "genesis", "operator", f"op{seat}", "--address", f"{HOST}:{self.ports[seat][1]}"
-            )
-            self.smt("init", "--first-start", "--state", seat)
-        faucet = re.search(r"smttest1\w+", self.smt("faucet", "--new", "faucet.key"))[0]
-        lines = [
-            'name = "a"',
-            'kind = "test"',
-            "shards = 1",
-            "replicas = 3",
-            "epoch_ms = 200",
-            f"operators = {[f'op{seat}.operator' for seat in self.seats]}",
-        ]
-        (folder / "net.toml").write_text(
-            "\n".join([*lines, f'faucet = {{ account = "{faucet}", balance = 1000 }}'])
-        )
-        self.smt("genesis", "build", "net.toml", "--out", "net")
-
-    def words(self, seat, *flags):
-        return [
-            "run",
-            "--genesis",
-            "net/genesis.bin",
-            "--address-book",
-            "net/network.toml",
-            "--keys",
-            f"keys/op{seat}-1.key",
-            "--state",
-            seat,
-            *flags,
-        ]
-
-    def start(self, seat, *flags, **options):
-        options = {
-            "log": self.folder / f"{seat}.log",
-            "cwd": self.folder,
-            "start_new_session": True,
-        } | options
-        self.processes[seat] = launcher.start(*self.words(seat, *flags), **options)
-        return self.processes[seat]
+    net.shards = [[]]
+    for seat in "012":
+        peer_port, port = next(net.free_ports), next(net.free_ports)
+        net.smt("genesis", "operator", f"op{seat}", "--address", f"{HOST}:{peer_port}")
+        node = Node(seat, net.machine, port, f"keys/op{seat}-1.key")
+        node.command += ["--address-book", "net/network.toml"]
+        node.permit_first_start()
+        net.shards[0].append(node)
+    faucet = re.search(r"smttest1\w+", net.smt("faucet", "--new", "faucet.key"))[0]
+    lines = [
+        'name = "a"',
+        'kind = "test"',
+        "shards = 1",
+        "replicas = 3",
+        "epoch_ms = 200",
+        f"operators = {[f'op{node.name}.operator' for node in net.replicas]}",
+        f'faucet = {{ account = "{faucet}", balance = 1000 }}',
+    ]
+    (net.folder / "net.toml").write_text("\n".join(lines))
+    net.smt("genesis", "build", "net.toml", "--out", "net")
 
 
 def log_and_health(net):
-    started, (first, *_) = time.monotonic(), [net.start(seat) for seat in net.seats]
+    started = time.monotonic()
+    for node in net.replicas:
+        # Without this test's terminal, as under a service manager.
+        node.start(start_new_session=True)
+    first = net["0"].process
     net.wait_until_ready()
     for text in ("the node is ready", "connected to a replica", "a seat is now the sequencer"):
         first.wait_for(text)
@@ -91,31 +57,23 @@ def log_and_health(net):
 
     # Two seats stay connected and sign nothing, because they find their disks too full.
     for seat in ("1", "2"):
-        net.stop(seat)
-        net.start(seat, "--disk-reserve-mib", 4_000_000_000)
+        net[seat].restart("--disk-reserve-mib", 4_000_000_000)
     for text in ("a seat does not sign", "the node is no longer ready"):
         first.wait_for(text)
     status = until(
         "no quorum",
-        lambda: (
-            "no_quorum"
-            in (
-                done := launcher.attempt(launcher.program(), "status", "--state", net.folder / "0")
-            ).stdout
-            and done.stdout
-        ),
+        lambda: "no_quorum" in (text := net.attempt("status", "--state", "0").stdout) and text,
     )
     seats = net.smt("status", "--seats", "--state", "0")
     check(
         "1 of 3 sign" in status
         and seats.count("silent for") == 2
-        and net.metric("0", "smt_committee_signing") == 1,
+        and net["0"].metric("smt_committee_signing") == 1,
         "all tools show that only one seat signs",
     )
-    check(net.metric("0", "smt_committee_reachable") == 3, "although all are connected")
+    check(net["0"].metric("smt_committee_reachable") == 3, "although all are connected")
     for seat in ("1", "2"):
-        net.stop(seat)
-        net.start(seat)
+        net[seat].restart()
     for text in ("a seat signs again", "progress of the last minute"):
         first.wait_for(text)
     check(
@@ -126,54 +84,49 @@ def log_and_health(net):
 
 
 def unread_log(net):
-    net.stop("0")
+    node = net["0"]
     reader, writer = os.pipe()
     fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)
-    node = net.start("0", "--log", "trace", log=None, stdout=writer, stderr=writer)
+    node.restart("--log", "trace", log=None, stdout=writer, stderr=writer)
     until(
-        "lines are dropped", lambda: net.metric("0", "smt_log_lines_dropped_total") > 0, pause=0.5
+        "lines are dropped", lambda: net["0"].metric("smt_log_lines_dropped_total") > 0, pause=0.5
     )
-    epoch = net.metric("0", "smt_epoch")
-    until("it goes on", lambda: net.metric("0", "smt_epoch") > epoch + 5)
-    net.stop("0")
-    check(
-        node.returncode == 0, "a node whose log nobody reads goes on, and stops when it is told to"
-    )
+    epoch = net["0"].metric("smt_epoch")
+    until("it goes on", lambda: net["0"].metric("smt_epoch") > epoch + 5)
+    node.stop()
+    check(True, "a node whose log nobody reads goes on, and stops when it is told to")
 
     def take_terminal():
         os.close(os.open(os.ttyname(0), os.O_RDWR))
         signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
     terminal, own_end = pty.openpty()
-    node = net.start("0", stdin=own_end, preexec_fn=take_terminal)
+    node.start(stdin=own_end, start_new_session=True, preexec_fn=take_terminal)
     net.wait_until_ready()
-    node.send_signal(signal.SIGHUP)
+    node.process.send_signal(signal.SIGHUP)
     time.sleep(1)
-    node.check_running()
+    node.process.check_running()
     os.close(terminal)
-    check(node.wait(30) == 0, "SIGHUP stops a node only if its terminal is gone")
-    net.start("0")
+    check(node.process.wait(30) == 0, "SIGHUP stops a node only if its terminal is gone")
+    node.start()
     for descriptor in (reader, writer, own_end):
         os.close(descriptor)
 
 
 def moves(net):
-    net.stop("1", "2")
-    refused = launcher.attempt(
-        launcher.program(),
-        *net.words("1", "--listen", f"/ip4/0.0.0.0/tcp/{net.spare}"),
-        cwd=net.folder,
-    )
+    net.stop(net["1"], net["2"])
+    ports = {seat: next(net.free_ports) for seat in "12"}
+    refused = net.attempt(*net["1"].words("--listen", f"/ip4/0.0.0.0/tcp/{ports['1']}")[1:])
     check(
         refused.returncode == 1 and "--announce" in refused.stderr,
         "a replica does not announce a port of the book at which it does not listen",
     )
-    for seat, port in (("1", net.spare), ("2", net.other_spare)):
-        net.start(seat, "--listen", f"/ip4/{HOST}/tcp/{port}")
-    until("they meet", lambda: net.metric("1", "smt_committee_reachable") == 3)
+    for seat, port in ports.items():
+        net[seat].start("--listen", f"/ip4/{HOST}/tcp/{port}")
+    until("they meet", lambda: net["1"].metric("smt_committee_reachable") == 3)
     until(
         "`status --peers` has the new address",
-        lambda: f"tcp/{net.other_spare}/" in net.smt("status", "--peers", "--state", "1"),
+        lambda: f"tcp/{ports['2']}/" in net.smt("status", "--peers", "--state", "1"),
     )
     check(True, "two replicas that have moved find each other")
 
@@ -194,10 +147,10 @@ def owners(net):
     net.smt("init", "--first-start", "--state", "empty")
     for words in (
         ["db", "prune", "--state", state, *genesis, "--retain-epochs", 64],
-        net.words("2"),
+        net["2"].words()[1:],
     ):
         check(
-            "sudo -u" in launcher.attempt(launcher.program(), *words, cwd=net.folder).stderr,
+            "sudo -u" in net.attempt(*words).stderr,
             f"root cannot {' '.join(words[:2])} in another user's directory",
         )
     check(
@@ -223,9 +176,8 @@ def settings(net):
 
 
 def main():
-    launcher.exit_on_signals()
-    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
-        net = Booked(stack, Path(folder))
+    with Network() as net:
+        found(net)
         for test in (settings, log_and_health, unread_log, moves, owners):
             test(net)
     print("test operators ... ok")

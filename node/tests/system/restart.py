@@ -39,18 +39,12 @@ from smt_client.payment import Record, Terms
 from smt_client.request import id_at, parse_id
 
 from . import launcher
-from .launcher import HOST, ROOT, Failed, until
+from .launcher import HOST, ROOT, Failed, check, until
 
 FOUNDING, RESTART = (
     (ROOT / f"docs/operate/{page}.md").read_text() for page in ("found-a-testnet", "restart")
 )
 PREFIX, SUPPLY = "smttest", 10**12
-
-
-def check(is_true, what):
-    if not is_true:
-        raise Failed(what)
-    print(f"  ok: {what}", flush=True)
 
 
 def resized(page, shards, replicas):

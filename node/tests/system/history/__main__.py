@@ -2,18 +2,18 @@
 describes the options."""
 
 import argparse
+import itertools
 import json
 import random
 import shutil
 import sys
-import tempfile
 import time
 import traceback
 from pathlib import Path
 
-from ..launcher import exit_on_signals, until
+from ..launcher import until
+from ..rig import Network
 from .cut_off import cut_off
-from .net import NODES, REPLICAS, Net
 from .verdicts import expect, verdicts
 from .workload import Workload
 
@@ -22,7 +22,7 @@ FAULTS = {
     "kill": lambda net, one, *_: net.kill(one),
     "kill two": lambda net, one, two, _: net.kill(one, two),
     "kill all": lambda net, *replicas: net.kill(*replicas),
-    "pause": lambda net, one, *_: net.pause(one),
+    "pause": lambda net, one, *_: one.pause(),
     "isolate": lambda net, *replicas: net.separate(*replicas),
     "cut one link": lambda net, one, two, _: net.separate(one, two),
     "mute": lambda net, *replicas: net.mute(*replicas),
@@ -39,17 +39,27 @@ def check(promise, holds, seen=""):
     print("ok    " if holds else "FAILED", f"{promise}: {seen}" if seen else promise, flush=True)
 
 
+def found(net, options):
+    """One shard of three replicas, which reach each other only through proxies, and a follower."""
+    net.found(1, 3, options.epoch_ms)
+    net.add_follower("--follow", "root")
+    net.introduce()
+    for caller, called in itertools.permutations(net.replicas, 2):
+        net.add_proxy(caller, called)
+    for node in net.nodes:
+        node.command += ["--retain-epochs", options.retain_epochs]
+
+
 def publish(net):
     program = net.folder / "cells"
-    net.command("object", "new", program)
+    net.smt("object", "new", program)
     shutil.copy(Path(__file__).with_name("cells.rs"), program / "src/lib.rs")
     # Before the nodes start, because it takes the processor from them.
-    net.command("object", "build", program, "--out", module := net.folder / "cells.wasm")
+    net.smt("object", "build", program, "--out", module := net.folder / "cells.wasm")
     net.heal()
     net.wait_until_ready()
-    return json.loads(net.command("object", "publish", module, "--json", "--rpc", net.urls[0]))[
-        "object"
-    ]
+    published = net.smt("object", "publish", module, "--json", "--rpc", net["root-0"].url)
+    return json.loads(published)["object"]
 
 
 def inject_faults(net, work, chance, seconds):
@@ -57,9 +67,9 @@ def inject_faults(net, work, chance, seconds):
     end, recoveries = time.monotonic() + seconds, []
     while not recoveries or time.monotonic() < end:
         for name in chance.sample(list(FAULTS), len(FAULTS)):
-            replicas = chance.sample(REPLICAS, 3)
+            replicas = chance.sample(net.replicas, 3)
             with open(net.folder / "faults.log", "a") as log:
-                print(time.monotonic_ns(), name, replicas, file=log)
+                print(time.monotonic_ns(), name, *(node.name for node in replicas), file=log)
             FAULTS[name](net, *replicas)
             # In a long run, some faults outlast the time for which a replica trusts its state.
             time.sleep(chance.uniform(0.3, 15 if seconds and chance.random() < 0.2 else 3))
@@ -71,16 +81,16 @@ def inject_faults(net, work, chance, seconds):
     return len(recoveries), max(recoveries)
 
 
-def logged_ordinals(net, replica, address):
+def logged_ordinals(replica, address):
     """The ordinals of all operations as a replica lists them; None if it has deleted some, or never
     had them."""
     ordinals, start = [], "0"
 
     def ask():
-        page = net.call(replica, "smt_getOperations", {"object": address, "from": start})
+        page = replica.outcome("smt_getOperations", {"object": address, "from": start})
         return (isinstance(page, dict) or page == "pruned") and page
 
-    while (page := until(f"replica {replica} lists operations", ask)) != "pruned":
+    while (page := until(f"replica {replica.name} lists operations", ask)) != "pruned":
         ordinals += [int(operation["ordinal"]) for operation in page["operations"]]
         if page["next"] == start:
             return ordinals
@@ -113,8 +123,9 @@ def judge(work, logs, options):
 
 
 def run(net, options):
+    found(net, options)
     address = publish(net)
-    work = Workload(net, address, options.seed)
+    work = Workload(net.nodes, address, options.seed)
     try:
         work.wait_for_progress()
         cut_off(net, check)
@@ -125,14 +136,14 @@ def run(net, options):
         )
         work.stop()
         # What was answered has to outlast this: the last reads are part of the history.
-        net.kill(*NODES)
+        net.kill()
         net.heal()
         net.wait_until_ready()
-        for node in NODES:
-            until(f"node {node} confirms a read", lambda: work.read(node, "confirmed"))
-        logs = [logged_ordinals(net, replica, address) for replica in REPLICAS]
+        for node in net.nodes:
+            until(f"node {node.name} confirms a read", lambda: work.read(node, "confirmed"))
+        logs = [logged_ordinals(replica, address) for replica in net.replicas]
+        net.kill()
     finally:
-        net.kill(*NODES)
         (net.folder / "history.jsonl").write_text(
             "\n".join(map(json.dumps, work.operations + work.reads))
         )
@@ -147,20 +158,15 @@ def main():
     parser.add_argument("--epoch-ms", type=int, default=1000)
     parser.add_argument("--retain-epochs", type=int, default=0)
     options = parser.parse_args()
-    exit_on_signals()
-    folder = Path(tempfile.mkdtemp(prefix="smt-history-"))
-    net = Net(folder, options.epoch_ms, ["--retain-epochs", str(options.retain_epochs)])
-    try:
-        run(net, options)
-    except Exception as error:
-        traceback.print_exc()
-        check("the run comes to its end", False, error)
-    finally:
-        net.kill(*NODES)
-    if all(results):
-        shutil.rmtree(folder)
-    else:
-        print(f"The history and the logs are in {folder}. The seed was {options.seed}.")
+    with Network() as net:
+        try:
+            run(net, options)
+        except Exception as error:
+            traceback.print_exc()
+            check("the run comes to its end", False, error)
+        if not all(results):
+            net.is_kept = True
+            print(f"The history and the logs are in {net.folder}. The seed was {options.seed}.")
     # In cargo's form, which scripts/test adds up.
     print(
         f"test result: {'ok' if all(results) else 'FAILED'}. {sum(results)} passed; {results.count(False)} failed;"

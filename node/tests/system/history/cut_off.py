@@ -8,12 +8,8 @@ import threading
 from smt_client import Connection, Key, SharedObject, t
 from websockets.sync.client import connect
 
-from ..launcher import LONG_SECONDS, start, until
-from .net import FOLLOWER
+from ..launcher import LONG_SECONDS, until
 
-#: The follower asks this one first.
-LONELY = 0
-OTHERS = (1, 2)
 GET, PUT = 4, 1
 
 
@@ -36,17 +32,23 @@ def subscribe(url, params):
     )
 
 
+def epoch_of(node):
+    return int(node.insist("smt_nodeInfo")["epoch"])
+
+
 def cut_off(net, check):
-    table, key = net.call(LONELY, "smt_nodeInfo")["object"], Key.make()
-    account, urls = key.address("smtdev"), net.urls
-    writer = SharedObject(Connection([urls[other] for other in OTHERS]), table, key)
+    # The follower asks the first replica first.
+    lonely, *others, follower = net.nodes
+    table, key = lonely.outcome("smt_nodeInfo")["object"], Key.make()
+    account, urls = key.address("smtdev"), [node.url for node in net.nodes]
+    writer = SharedObject(Connection([other.url for other in others]), table, key)
     put = lambda value: writer.change(PUT, t.tuple(t.string, t.string), ["colour", value], t.unit)
     # Each has a connection of its own, so that it has to move on by itself.
     getter, watcher, at_follower = (
         SharedObject(Connection(endpoints), table).ask(
             GET, t.tuple(t.string), ["colour"], t.option(t.string)
         )
-        for endpoints in (urls, urls, urls[FOLLOWER])
+        for endpoints in (urls, urls, follower.url)
     )
     read = {"method": GET, "arguments": t.tuple(t.string).write(["colour"], "").hex()}
     reads = {
@@ -74,11 +76,11 @@ def cut_off(net, check):
         answered = {
             method: found
             for method, params in reads.items()
-            if (found := net.call(LONELY, method, params)) != "behind"
+            if (found := lonely.outcome(method, params)) != "behind"
         }
         check(
             f"{when} refuses reads and is not ready",
-            not answered and not net.is_ready(LONELY),
+            not answered and not lonely.is_ready(),
             answered,
         )
 
@@ -87,24 +89,15 @@ def cut_off(net, check):
     threading.Thread(target=lambda: watched.extend(watcher.watch()), daemon=True).start()
     until("the clients see the first value", lambda: "red" in watched and getter.get() == "red")
     ends = {
-        topic: subscribe(urls[LONELY], {"topic": topic, **params})
-        for topic, params in topics.items()
+        topic: subscribe(lonely.url, {"topic": topic, **params}) for topic, params in topics.items()
     }
-    printed = net.folder / "watch.log"
-    with start(
-        "object",
-        "--rpc",
-        urls[LONELY],
-        "call",
-        "--watch",
-        "table",
-        "get",
-        "colour",
-        log=printed,
-        env=net.env,
-    ):
-        until("`object call --watch` prints the first value", lambda: "red" in printed.read_text())
-        net.separate(LONELY, *OTHERS)
+    watch = ["object", "--rpc", lonely.url, "call", "--watch", "table", "get", "colour"]
+    with net.machine.spawn("watch", "smt-node", *watch) as watching:
+        until(
+            "`object call --watch` prints the first value",
+            lambda: "red" in watching.log.read_text(),
+        )
+        net.separate(lonely, *others)
         put("green")
         until(
             "a read and a watch move on to another replica",
@@ -113,38 +106,38 @@ def cut_off(net, check):
         )
         until(
             "`object call --watch` says that the replica is behind",
-            lambda: "is behind" in printed.read_text(),
+            lambda: "is behind" in watching.log.read_text(),
         )
     check_refusals("a replica that is cut off")
     # The replica declines before it checks the object or the signature, so both are zeros.
-    network = int(net.call(LONELY, "smt_nodeInfo")["network"])
+    network = int(lonely.outcome("smt_nodeInfo")["network"])
     call = struct.pack("<I32x32sQQQQ?II64x", network, key.public_key, 0, 0, 1, 1, False, PUT, 0)
-    found = net.call(LONELY, "smt_submitOperation", {"operation": call.hex()})
+    found = lonely.outcome("smt_submitOperation", {"operation": call.hex()})
     check("it declines an operation instead of holding it", found == "behind", found)
     reasons = {topic: end() for topic, end in ends.items()}
     check("it ends its subscriptions", set(reasons.values()) == {"behind"}, reasons)
     check(
         "it still serves old headers",
-        "header" in net.call(LONELY, "smt_getSnapshot", {"shard": "root", "epoch": "1"}),
+        "header" in lonely.outcome("smt_getSnapshot", {"shard": "root", "epoch": "1"}),
     )
-    epoch = net.epoch(OTHERS[0])
-    until("the follower gets cuts from another replica", lambda: net.epoch(FOLLOWER) > epoch)
+    epoch = epoch_of(others[0])
+    until("the follower gets cuts from another replica", lambda: epoch_of(follower) > epoch)
     check("the follower forwards reads to another replica", at_follower.get() == "green")
-    proof = net.call(FOLLOWER, "smt_getObjectProof", {"object": table, "key": "00"})
+    proof = follower.outcome("smt_getObjectProof", {"object": table, "key": "00"})
     check(
         "it does so for proofs too, although an old one would be true",
         int(proof["epoch"]) >= epoch,
         proof,
     )
 
-    net.kill(LONELY)
-    epoch = net.epoch(OTHERS[0])
-    net.start(LONELY)
-    stored = net.epoch(LONELY)
+    lonely.kill()
+    epoch = epoch_of(others[0])
+    lonely.start()
+    stored = epoch_of(lonely)
     check_refusals("a replica that restarts with an old store")
     net.heal()
-    until("it is ready", lambda: net.is_ready(LONELY), 0.002)
-    ready = net.epoch(LONELY)
+    until("it is ready", lambda: lonely.is_ready(), 0.002)
+    ready = epoch_of(lonely)
     check(
         "it is ready only when it has caught up",
         ready > epoch,

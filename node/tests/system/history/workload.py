@@ -17,30 +17,20 @@ WRITERS = 5
 
 
 class Workload:
-    def __init__(self, net, address, seed, genesis=None, pause=0.1, payer=None):
-        """`net` has the `urls` of the nodes, and makes a `call` at one of them. `pause` is the
-        longest between two calls of a writer.
+    def __init__(self, nodes, address, seed, genesis=None, pause=0.1, payer=None):
+        """`pause` is the longest between two calls of a writer.
 
         With a `payer`, all writers sign with that key and pay with its gas.
         """
-        self._nodes, self._genesis, self._pause, self._payer = (
-            range(len(net.urls)),
-            genesis,
-            pause,
-            payer,
-        )
+        self._nodes, self._address, self._genesis = nodes, address, genesis
+        self._pause, self._payer = pause, payer
         self.operations, self.reads = [], []
         #: Errors that leave the fate of an operation open.
         self.failures = []
-        self._net, self._address, self._values, self._stops = (
-            net,
-            address,
-            itertools.count(1),
-            threading.Event(),
-        )
+        self._values, self._stops = itertools.count(1), threading.Event()
         clients = [(self._write, number % len(self._nodes)) for number in range(WRITERS)]
         clients += [
-            (self._read_at, node, mode) for node in self._nodes for mode in ("confirmed", "live")
+            (self._read_at, node, mode) for node in nodes for mode in ("confirmed", "live")
         ] + [(self._read_anywhere,)]
         chances = (random.Random(f"{seed} {number}") for number in itertools.count())
         self._threads = [
@@ -65,12 +55,8 @@ class Workload:
     def read(self, node, mode, after=0):
         """Reads once. A read that fails has no effect, so it is not recorded."""
         start = time.monotonic_ns()
-        reply = self._net.call(
-            node,
-            "smt_readObject",
-            {"object": self._address, **ALL, "read": mode, "after": str(after)},
-        )
-        if not isinstance(reply, dict):
+        params = {"object": self._address, **ALL, "read": mode, "after": str(after)}
+        if not (reply := node.call("smt_readObject", params)):
             return None
         outcome = {
             "ordinal": int(reply["ordinal"]),
@@ -81,7 +67,7 @@ class Workload:
                 "method": "all",
                 "mode": mode,
                 "after": after,
-                "node": node,
+                "node": node.name,
                 "start": start,
                 "end": time.monotonic_ns(),
                 **outcome,
@@ -102,7 +88,7 @@ class Workload:
     def _write(self, chance, first):
         """The client sends each operation to one endpoint after another until its answer is
         definite."""
-        urls = self._net.urls
+        urls = [node.url for node in self._nodes]
         connection = Connection(urls[first:] + urls[:first], self._genesis)
         cells = SharedObject(
             connection, self._address, self._payer or Key.make(), own_gas=self._payer is not None

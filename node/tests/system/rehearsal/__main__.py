@@ -15,12 +15,11 @@ from .actor import Actor, same
 from .applications import Arena, Cards, Chat, History, Probe, Queue, publish
 from .crowd import Crowd
 from .faults import Faults
-from .machines import wait_until_ready
 from .money import Auditor, Customers, key_in
 from .monitor import Monitor
 from .report import Report
 from .rivals import Rivals
-from .testnet import Testnet
+from .testnet import Testnet, wait_until_ready
 
 
 def say(text):

@@ -226,7 +226,7 @@ class History(Actor):
             net.shards[shard],
             publish(net, shard, net.options.cells),
         )
-        self.urls, self._log, self._next = [node.url for node in self._nodes], [], "0"
+        self._log, self._next = [], "0"
         # The history needs the ordinals of refused calls. Those of a guest would fail their trial,
         # and never reach the log.
         # The key's storage is the weight of its calls while the attackers keep the shard busy.
@@ -234,11 +234,10 @@ class History(Actor):
         as_developer(net, shard, f"fund --units 256 --gas-money {plan.GAS_AMOUNT}", "caller")
         self._payer = Key((net.users.home / f"caller-{shard}.key").read_text())
 
-    def call(self, node, method, params):
-        return self._nodes[node].call(method, params)
-
     def start(self):
-        self._work = Workload(self, self._address, 1, self._net.genesis, pause=3, payer=self._payer)
+        self._work = Workload(
+            self._nodes, self._address, 1, self._net.genesis, pause=3, payer=self._payer
+        )
         super().start()
 
     def finish(self):
@@ -265,7 +264,7 @@ class History(Actor):
 
     def verdicts(self):
         work = self._work
-        for node in range(len(self._nodes)):
+        for node in self._nodes:
             until("each replica confirms a read", lambda: work.read(node, "confirmed"))
         self._copy_log(self._nodes[0].insist)
         (self._net.users.home / "history.jsonl").write_text(

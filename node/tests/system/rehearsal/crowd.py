@@ -5,6 +5,7 @@ import json
 from ..launcher import LONG_SECONDS
 from . import plan
 from .actor import same
+from .testnet import spawn
 
 
 def _endpoints(nodes):
@@ -26,12 +27,13 @@ class Crowd:
         net, duration = self._net, f"--duration {self._net.options.seconds}"
         flags = f"--endpoints {_endpoints(net.shards[plan.ATTACKED_SHARD])} --first-account {plan.PAYERS} --slower {plan.attacks_slower(net.options.slower)}"
         flags += f" --chat {chat} --follower {net.follower.endpoint}"
-        self._attackers = net.attackers.spawn(
-            "attack", f"{net.bench} attack {flags} {duration}", ready="armed"
+        self._attackers = spawn(
+            net.attackers, "attack", f"{net.bench} attack {flags} {duration}", ready="armed"
         )
         load = f"--accounts {plan.PAYERS} --rate {plan.payments_per_second(net.options.slower)} --cross-share 0.2 --live-signed --warm-up 0 {duration}"
         checks = f"--all-readers --give-up {LONG_SECONDS} --every-receipt 1 --json payments.json"
-        self._generator = net.users.spawn(
+        self._generator = spawn(
+            net.users,
             "tps",
             f"{net.bench} tps --endpoints {_endpoints(net.replicas)} {load} {checks}",
             ready="measuring",

@@ -3,14 +3,12 @@ not recover, raises an error."""
 
 import json
 import shutil
-import signal
 import subprocess
 import time
 
 from ..launcher import LONG_SECONDS, ROOT, until
 from . import plan
-from .machines import wait_until_ready
-from .testnet import find
+from .testnet import spawn, wait_until_ready
 
 #: The port of a replica with new keys. A thief may still be listening at the old one.
 NEW_PORT = 9450
@@ -42,7 +40,7 @@ class Faults:
             (
                 0.18,
                 "Bob loses a disk after pruning has begun, and the seat gets new keys",
-                lambda: self.lose_disk(net.seats_of(bob)[-1]),
+                lambda: self.replace(net.seats_of(bob)[-1]),
             ),
             (
                 0.20,
@@ -61,18 +59,17 @@ class Faults:
         return [shard[int(shard[0].metric("smt_log_sequencer"))] for shard in self._net.shards]
 
     def kill(self, nodes):
-        for node in nodes:
-            node.kill()
+        self._net.kill(*nodes)
         self._hold()
         for node in nodes:
             node.start()
 
     def hang(self, nodes):
         for node in nodes:
-            node.signal(signal.SIGSTOP)
+            node.pause()
         self._hold()
         for node in nodes:
-            node.signal(signal.SIGCONT)
+            node.resume()
 
     def kill_archivist(self):
         self._archivists_epoch = self._net.archivist.metric("smt_epoch")
@@ -94,8 +91,7 @@ class Faults:
     def unmount(self, operator):
         """The operator's replicas find empty state directories, and have to refuse to start."""
         nodes, home = self._net.nodes_of(operator), operator.home
-        for node in nodes:
-            node.kill()
+        self._net.kill(*nodes)
         (home / "state").rename(home / "volume")
         for node in self._net.seats_of(operator):
             (home / node.state).mkdir(parents=True)
@@ -113,19 +109,15 @@ class Faults:
         """A thief runs `smt-bench lie` with a replica's keys, until the seat has new ones."""
         node = self._net.seats_of(operator)[plan.LIARS_SHARD]
         node.kill()
-        liar = operator.spawn("liar", f"{self._net.bench} lie net --keys {_key_file(node)}")
+        liar = spawn(operator, "liar", f"{self._net.bench} lie net --keys {node.keys}")
         for _ in range(3):
             self._hold()
         liar.check_running()
         self._liar, self._accused = node, [_accused(peer) for peer in self._peers_of(node)]
-        self._replace(node)
+        self.replace(node)
         liar.terminate()
         liar.wait(LONG_SECONDS)
         self._lies = json.loads(liar.log.read_text().splitlines()[-1])
-
-    def lose_disk(self, node):
-        node.kill()
-        self._replace(node)
 
     def verdicts(self):
         liar = {self._liar.name}
@@ -141,8 +133,7 @@ class Faults:
 
     def kill_all(self):
         began = self._clock()
-        for node in self._net.replicas:
-            node.kill()
+        self._net.kill(*self._net.replicas)
         for node in self._net.replicas:
             node.start()
         until(
@@ -161,17 +152,14 @@ class Faults:
     def cut(self, operator, others):
         """Drops the operator's packets to the others, which stalls TCP in both directions. Users
         still reach everybody."""
-        for other in others:
-            operator.run(f"ip route add blackhole {other.host}")
-        self._hold()
-        if len(others) > 1:
-            until(
-                f"{operator.name} notices the cut",
-                lambda: not self._net.seats_of(operator)[0].is_ready(),
-                0.2,
-            )
-        for other in others:
-            operator.run(f"ip route del blackhole {other.host}")
+        with operator.cut_off_from(others):
+            self._hold()
+            if len(others) > 1:
+                until(
+                    f"{operator.name} notices the cut",
+                    lambda: not self._net.seats_of(operator)[0].is_ready(),
+                    0.2,
+                )
 
     def set_clock(self, operator, ahead_seconds):
         """Restarts the operator's nodes, because the library that shifts their clocks has to be
@@ -191,25 +179,18 @@ class Faults:
             )
         self._restart(operator)
 
-    def _replace(self, node):
+    def replace(self, node):
         """Follows "A lost disk" in docs/operate/seats.md."""
-        machine, others = node.machine, self._peers_of(node)
-        shutil.rmtree(machine.home / node.state)
-        (machine.home / _key_file(node)).unlink()
-        fingerprint = find(
-            r"^fingerprint +(\S+)",
-            machine.run(
-                f"smt-node seat request --genesis net/genesis.bin --seat {node.name} --out {node.name}b.key"
-            ),
-        )
-        addresses = f"--bootnode {self._net.bootnodes[others[0].name]} --listen /ip4/{machine.host}/tcp/{NEW_PORT}"
-        node.command = f"smt-node run --genesis net/genesis.bin --keys {node.name}b.key {addresses}"
+        others = self._peers_of(node)
+        node.lose_disk()
+        fingerprint = node.request_seat()
+        bootnode = self._net.addresses[others[0].name]
+        node.command = ["smt-node", "run", "--genesis", "net/genesis.bin", "--bootnode", bootnode]
+        node.peer_port = NEW_PORT
         node.start()
-        self._net.send(machine, f"{node.name}b.request")
+        self._net.send(node.machine, f"{node.name}b.request")
         for other in others:
-            other.admin(
-                f"seat approve {node.name}b.request --although-it-votes --confirm {fingerprint}"
-            )
+            other.approve_seat(node, "--although-it-votes", "--confirm", fingerprint)
         until("the new keys vote", lambda: node.metrics().get("smt_voting"), 0.5, seconds=600)
 
     def upgrade(self):
@@ -229,7 +210,7 @@ class Faults:
         rules = net.replicas[0].insist("smt_getSeats")["rules_known"]
         for shard in net.shards:
             for node in shard[: plan.QUORUM]:
-                node.admin(f"seat approve --rules {rules} --confirm")
+                node.admin("seat", "approve", "--rules", rules, "--confirm")
         for node in net.replicas:
             until(
                 f"node {node.name} follows rules {rules}",
@@ -239,8 +220,7 @@ class Faults:
 
     def _restart(self, operator, **settings):
         for node in self._net.nodes_of(operator):
-            node.stop()
-            node.start(**settings)
+            node.restart(settings=settings)
 
     def _peers_of(self, node):
         committee = next(shard for shard in self._net.shards if node in shard)
@@ -250,11 +230,8 @@ class Faults:
         time.sleep(plan.fault_seconds(self._net.options.seconds))
 
 
-def _key_file(node):
-    return find(r"--keys (\S+)", node.command)
-
-
 def _accused(node):
     """Returns the names of the seats against which a replica holds evidence."""
-    shard, _ = node.name.split("-")
-    return {f"{shard}-{record['replica']}" for record in node.insist("smt_getEvidence")["records"]}
+    return {
+        f"{node.shard}-{record['replica']}" for record in node.insist("smt_getEvidence")["records"]
+    }

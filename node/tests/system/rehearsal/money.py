@@ -7,10 +7,10 @@ import random
 from smt_client import Key, SmtError, Wallet
 
 from ..launcher import LONG_SECONDS, until
+from ..rig import shard_index
 from . import plan
 from .actor import Actor, same
 from .plan import PREFIX
-from .testnet import shard_of
 
 #: What each customer takes from the faucet.
 GRANT = 500_000
@@ -19,7 +19,7 @@ PROOF_SECONDS = 600
 
 
 def key_in(shard):
-    while shard_of((key := Key.make()).address(PREFIX), len(plan.SHARDS)) != shard:
+    while shard_index((key := Key.make()).address(PREFIX), len(plan.SHARDS)) != shard:
         pass
     return key
 

@@ -7,11 +7,10 @@ import shutil
 import tomllib
 
 from smt_client import Connection
-from smt_client.key import address_bytes
 
 from ..launcher import ROOT, until
+from ..rig import Machine, Network, Node
 from . import plan
-from .machines import Machine, Node, wait_until_ready
 
 FOUNDING, RESTART = (
     (ROOT / f"docs/operate/{page}.md").read_text() for page in ("found-a-testnet", "restart")
@@ -28,28 +27,39 @@ def book_command(page, words):
     return find(rf"\$ (smt-node {words} .*)", page)
 
 
-def shard_of(address, shards):
-    """Returns the index of an address's shard in a network of so many shards."""
-    return int.from_bytes(address_bytes(address, plan.PREFIX)) * shards >> 256
+def wait_until_ready(nodes):
+    for node in nodes:
+        node.wait_until_ready()
 
 
-class Testnet:
+def spawn(machine, name, line, ready=None):
+    return machine.spawn(name, *shlex.split(line), ready=ready, nice=plan.NICE)
+
+
+class Testnet(Network):
     """The machines and their nodes. Ada coordinates, keeps the archives and runs the public
     follower. Joe runs the archivist, a follower with a second archive of one shard."""
 
     def __init__(self, stack, options):
         self.options, self.program = options, options.release / "bin/smt-node"
-        self.bench = shlex.quote(str(options.release / "bin/smt-bench"))
+        super().__init__(options.work, self.program)
+        stack.enter_context(self)
+        bench = options.release / "bin/smt-bench"
+        self.bench = shlex.quote(str(bench))
         names = [*plan.OPERATORS, "attackers"]
         *self.operators, self.attackers = (
-            Machine(stack, options.work / name, number) for number, name in enumerate(names)
+            self._machine(name, number) for number, name in enumerate(names)
         )
-        self.users = Machine(stack, options.work / "users")
+        self.users = self._machine("users")
         self.users.install(self.program)
         self._connections = []
-        delay = f"--delay-ms {plan.DELAY_MS} --jitter-ms {plan.JITTER_MS}"
-        shaper = f"{shlex.quote(str(ROOT / 'benches/shaper'))} --nodes {len(names)} --mtu 9000"
-        self.users.spawn("shaper", f"{shaper} {delay} --router {self.bench}", ready="ready")
+        delay = ["--delay-ms", plan.DELAY_MS, "--jitter-ms", plan.JITTER_MS]
+        self.shape(len(names), bench, "--mtu", 9000, *delay, nice=plan.NICE)
+
+    def _machine(self, name, number=None):
+        machine = Machine(self.stack, self.folder / name, number)
+        machine.env = {"PATH": machine.env["PATH"], "HOME": str(machine.home)}
+        return machine
 
     def found(self, accounts):
         """Funds the accounts, and starts all nodes."""
@@ -66,9 +76,9 @@ class Testnet:
         self._build(FOUNDING, f"{self._description(FOUNDING)}[accounts]\n{balances}")
         self._start(FOUNDING)
         command = f"{_run(FOUNDING)} --follow {plan.ARCHIVED_SHARD} --archive archive"
-        self.archivist = Node("archivist", joe, command, "state/archivist", 9500)
+        self.archivist = _node("archivist", joe, command, 9500)
         self.archivist.start()
-        self.nodes.append(self.archivist)
+        self.followers.append(self.archivist)
 
     def restart(self):
         """Continues the stopped network with nine shards."""
@@ -84,7 +94,8 @@ class Testnet:
             self.send(sender, file)
         old_home = self.operators[0].home
         for operator in self.operators:
-            operator.enter("second")
+            operator.home /= "second"
+            operator.home.mkdir()
         # The size of the committees stays, so the key for proofs still fits.
         self._reuse_proof_keys(old_home)
         description = self._description(RESTART).replace("OLD-HASH", self.genesis)
@@ -95,9 +106,6 @@ class Testnet:
         for other in set(self.operators) - {sender}:
             shutil.copy(sender.home / file, other.home / file)
 
-    def replicas_of(self, address):
-        return self.shards[shard_of(address, len(self.shards))]
-
     def nodes_of(self, operator):
         """Returns the operator's nodes that are meant to be running."""
         return [node for node in self.running() if node.machine is operator]
@@ -105,9 +113,6 @@ class Testnet:
     def seats_of(self, operator):
         """Returns the operator's replica of each shard."""
         return [node for node in self.replicas if node.machine is operator]
-
-    def running(self):
-        return [node for node in self.nodes if node.process]
 
     def connect(self, address, first=0, via=None):
         """Connects to the replicas of an address's shard. The client begins at the node `via`, or
@@ -169,32 +174,37 @@ class Testnet:
         }
 
     def _start(self, page):
-        ada, shards, self.bootnodes = self.operators[0], {}, {}
+        ada, shards = self.operators[0], {}
+        self.addresses = {}
         for seat in tomllib.loads((ada.home / "net/network.toml").read_text())["replica"]:
             name = f"{seat['shard']}-{seat['replica']}"
             machine = self.operators[plan.OPERATORS.index(seat["operator"])]
             archive = "--archive archive" if machine is ada else ""
-            command = f"{_run(page)} --keys keys/{seat['keys']} {archive}"
-            node = Node(name, machine, command, f"state/{name}", int(find(r":(\d+)", seat["rpc"])))
+            port = int(find(r":(\d+)", seat["rpc"]))
+            node = _node(name, machine, f"{_run(page)} {archive}", port, f"keys/{seat['keys']}")
             node.settings = plan.REPLICA_SETTINGS
             if name.startswith(f"{plan.ATTACKED_SHARD}-"):
                 node.nice = plan.ATTACKED_NICE
-            node.admin(find(r"smt-node (init --first-start) --state", page))
+            node.admin(*find(r"smt-node (init --first-start) --state", page).split())
             shards.setdefault(seat["shard"], []).append(node)
-            self.bootnodes[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
+            self.addresses[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
         flags = find(r"\$ .*run (--faucet-key .*) --state", page)
-        self.follower = Node("faucet", ada, f"{_run(page)} {flags}", "state/faucet", 9500)
+        self.follower = _node("faucet", ada, f"{_run(page)} {flags}", 9500)
         # So each stranger has an address of their own at the follower, with the usual limits.
         self.follower.settings = {"SMT_RPC_PROXIES": self.attackers.host}
-        self.shards = list(shards.values())
-        self.replicas = [node for shard in self.shards for node in shard]
-        self.nodes = [*self.replicas, self.follower]
+        self.shards, self.followers = list(shards.values()), [self.follower]
         for node in self.nodes:
             node.start()
         wait_until_ready(self.nodes)
         self.users.run(
             f"smt-node network add aurora {self.follower.url} --genesis-hash {self.genesis}"
         )
+
+
+def _node(name, machine, line, port, keys=None):
+    node = Node(name, machine, port, keys, f"state/{name}")
+    node.command, node.nice = shlex.split(line), plan.NICE
+    return node
 
 
 def _run(page):
