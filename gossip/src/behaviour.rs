@@ -62,8 +62,8 @@ pub(crate) struct MemberProtocols {
 }
 
 /// An executor that spawns connection tasks on the current tokio runtime, and signals the `Notify`
-/// if a task panics. libp2p does not notice such a panic. It would consider the connection open
-/// forever, because the task that should report the close is gone.
+/// if a task panics. Otherwise libp2p would consider that task's connection open forever, because
+/// the task that should report the close is gone.
 struct PanicReportingExecutor(Arc<Notify>);
 
 impl Executor for PanicReportingExecutor {

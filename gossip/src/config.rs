@@ -90,8 +90,8 @@ pub struct Limits {
     /// The maximum number of one-way messages queued per peer. When the queue is full, the oldest
     /// is dropped.
     pub outbox_count_max: usize,
-    /// The maximum number of bytes of one-way messages queued per peer. When the queue is full, the
-    /// oldest message is dropped. A single message larger than this is refused.
+    /// The maximum number of bytes of one-way messages queued per peer. A single message larger
+    /// than this is refused.
     pub outbox_bytes_max: usize,
     /// The longest that a one-way message waits for a slow link or a slow peer before it is
     /// dropped.
@@ -108,7 +108,7 @@ pub struct Limits {
     pub stream_timeout: Duration,
     /// The maximum number of requests that we may have in flight to one peer.
     pub requests_per_peer_max: usize,
-    /// The maximum number of events in one portion of the application's queue. Each
+    /// The maximum number of events in one portion of the application's [queue](crate::fair). Each
     /// [sender](Admission::sender_number) has one portion for its messages, and one for its
     /// requests and gossip. Members without a number count as one sender, and non-members share a
     /// portion.
@@ -123,8 +123,8 @@ pub struct Limits {
     /// the limit, the swarm closes a connection of the IP network that has the most.
     pub other_peers_max: u32,
     /// The maximum number of requests in progress for each non-member's connection. Further ones
-    /// are refused. Requests that outlive their connection count against the connection that takes
-    /// its place, so the total is bounded too.
+    /// are refused. Requests that outlive their connection count against the connection that
+    /// replaces it, so the total is bounded too.
     pub other_requests_max: usize,
     /// The maximum number of inbound connections that have not finished the handshake. Further ones
     /// displace those of the most crowded IP network, and each address in the address book may have

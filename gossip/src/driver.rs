@@ -244,7 +244,7 @@ impl Driver {
         drop(answer.send(Err(refusal)));
     }
 
-    /// Gossipsub forwards a message only once the application has accepted it. A response is
+    /// Passes the application's response, or its validation of gossip, to libp2p. A response is
     /// discarded if its stream has closed in the meantime.
     fn on_answer(swarm: &mut Swarm<Behaviour>, answer: Answer) {
         match answer {

@@ -1,5 +1,5 @@
-//! A channel whose room and order are divided among the owners of its items, such as the peers that
-//! have sent them.
+//! A channel that divides its capacity and its throughput fairly among the owners of its items,
+//! such as the peers that have sent them.
 //!
 //! Each owner has a portion of its own, in bytes, so a flood blocks only its owner. Items leave in
 //! rounds, in which each owner may pass an eighth of a portion. An owner whose item exceeds that
@@ -122,7 +122,7 @@ impl<K: Eq + Hash, T> Receiver<K, T> {
         let ((round, _), (item, _room)) = self.sorted.pop_first()?;
         self.round = round;
         if self.sorted.is_empty() {
-            // Nobody is waiting, so nobody has to make up for what it has sent.
+            // The queue is empty, so no owner has to sit out rounds any more.
             self.next_turns.clear();
         }
         Some(item)

@@ -488,7 +488,7 @@ impl SwarmHandle {
     pub async fn shutdown(&self) {
         self.shared.stop.notify_one();
         let mut done = self.done.clone();
-        // The task never sends on this channel. The channel closes when the task exits.
+        // The channel closes when the task exits.
         while done.changed().await.is_ok() {}
     }
 }

@@ -153,10 +153,10 @@ pub trait Admission: fmt::Debug + Send + Sync {
         let _ = (member, peer);
     }
 
-    /// Returns the number of the sender that `peer` counts as. Each sender gets its own memory for
-    /// one message of the largest size and its own portions of the application's queue, so its
-    /// messages arrive whatever the others do. There must be few numbers, and a member must keep
-    /// its number when it changes its peer id.
+    /// Returns the number of the *sender* under which the traffic of `peer` is counted. Each sender
+    /// gets its own memory for one message of the largest size and its own portions of the
+    /// application's queue, so its messages arrive whatever the others do. There must be few
+    /// numbers, and a member must keep its number when it changes its peer id.
     fn sender_number(&self, peer: PeerId) -> Option<usize> {
         let _ = peer;
         None
@@ -219,8 +219,6 @@ impl HandshakeResults {
     /// not know the connection's id.
     fn admit(&self, peer: PeerId, addr: &Multiaddr, greeted: Greeted) {
         self.with(|waiting| {
-            // Entries pile up only when a dial is answered by a different peer than expected. Drop
-            // the oldest.
             while waiting.admitted.len() >= ADMITTED_MAX {
                 waiting.admitted.pop_front();
             }

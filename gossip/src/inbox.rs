@@ -1,5 +1,5 @@
 //! The queue that carries incoming network events to the application. It is a [`fair`] channel, so
-//! a sender can neither take another's room nor delay it by more than a round.
+//! no sender can use up another sender's room, or delay its events by more than a round.
 //!
 //! A one-way message that does not fit waits in its connection, which stops reading and so slows
 //! the sender down. Any other event is dropped, because the swarm's task must never wait.
@@ -33,7 +33,8 @@ impl EventReceiver {
 /// members share `None`. Peer ids would not do, because a member can make any number of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Portion {
-    /// One-way messages. Under load they keep their portion full, so nothing else may depend on it.
+    /// One-way messages. Under load they keep their portion full, so no other kind of event may
+    /// share it.
     Messages(Option<usize>),
     Requests(Option<usize>),
     Connections(Option<usize>),

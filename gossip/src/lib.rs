@@ -15,9 +15,9 @@
 //!   the application's [`Validation::Accept`].
 //!
 //! All memory is bounded: the queues of outgoing messages, the buffers of the stream multiplexer
-//! Yamux, the bodies being read, and the events that wait for the application. Those are divided
-//! among the senders. When a sender's portion is full, its connection holds one message and stops
-//! reading, or its requests and gossip are dropped. Pings and responses continue.
+//! Yamux, the bodies being read, and the events that wait for the application. Each sender has its
+//! own portion for those events. When a sender's portion is full, its connection holds one message
+//! and stops reading, or its requests and gossip are dropped. Pings and responses continue.
 //!
 //! Each connection begins with a handshake ([`Admission`]). Peers of another network are
 //! disconnected. Committee members may do all of the above; other peers may only send a few small

@@ -201,7 +201,6 @@ impl DevCommand {
     pub fn run(self, layered: &Layered<DevSettings>) -> anyhow::Result<ExitCode> {
         let started = Instant::now();
         if self.print_config {
-            // `true` adds the source of each value.
             print(&layered.print(true)).context("writing to standard output")?;
             return Ok(ExitCode::SUCCESS);
         }
@@ -255,8 +254,8 @@ impl DevCommand {
             closed,
             currency,
         };
-        // With `--from`, compute the final state of the network to copy. The copy may have another
-        // number of shards than the settings, so they are checked again.
+        // With `--from`, compute the final state of the network to copy. The copy's number of
+        // shards may differ from the settings, so check them again.
         let original = origin::last_cut(&self.from)?;
         if let Some(cut) = &original {
             smt_base::output::say(&crate::genesis::words::restart(cut));

@@ -156,8 +156,8 @@ fn main() -> ExitCode {
         Command::Light(light) => with_logging(log, || light.run()),
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
-        // One step needs the `object` commands, which import the wallet's module. Passing it in
-        // avoids an import cycle.
+        // `wallet send` can call an object, but the `object` commands import the wallet's module.
+        // Passing that function in avoids an import cycle. Passing it in avoids an import cycle.
         Command::Wallet(wallet) => with_logging(log, || wallet.run(OBJECT_STEPS)),
         Command::Verify(verify) => with_logging(log, || exit_code(verify.run())),
         Command::Network(network) => with_logging(log, || network.run()),

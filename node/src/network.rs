@@ -1,7 +1,7 @@
 //! `smt-node network`: manages the wallet's list of named networks.
 //!
 //! A name stands for a genesis hash and a list of endpoints, so that other commands need only
-//! `--network NAME`. [`smt_wallet::names`] stores the list.
+//! `--network NAME`.
 
 use crate::wallet::cli::parse_digest;
 use clap::{Args, Subcommand};

@@ -23,7 +23,7 @@ use smt_workbench::{client, gas, new, ownership, publish, replies, storage};
 use std::io::Read as _;
 use std::process::ExitCode;
 
-/// The function of this module that `wallet send` uses.
+/// The function with which `wallet send` calls an object.
 pub const OBJECT_STEPS: ObjectSteps = ObjectSteps { call: requested::call };
 
 impl ObjectCommand {

@@ -39,8 +39,8 @@ impl VerifyCommand {
     /// The file is an invalid statement.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         let VerifyReceipt { file, choice, .. } = &self.flags;
-        // The flags decide before the file does, so that a receipt cannot pass for the statement
-        // that the user expects.
+        // With any flag for statements, treat the file as a statement, so that a receipt cannot
+        // pass for one.
         if !self.statement.is_given() && !Statement::is_in(file) {
             return Ok(finish(commands::verify(&self.flags), self.json).into());
         }

@@ -23,13 +23,14 @@ const TEMPLATES: [&str; 14] = [
     "vote",
 ];
 
-/// Without `zkey`: users of the template `vote` make their own proving key.
+/// The extensions of the files to copy. `zkey` is left out, because users of the template `vote`
+/// make their own proving key.
 const EXTENSIONS: [&str; 14] = [
     "rs", "toml", "md", "json", "html", "css", "js", "mjs", "ts", "tsx", "py", "txt", "circom",
     "sh",
 ];
 
-/// What tools generate.
+/// The files and folders that tools generate, which are not copied.
 const GENERATED: [&str; 6] =
     ["target", "node_modules", "dist", "generated", "venv", "package-lock.json"];
 
@@ -42,11 +43,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for folder in
         TEMPLATES.iter().map(|name| sdk.join("examples").join(name)).chain([sdk.join("object")])
     {
-        // Integration tests name their package, and a template gets another name.
+        // Skip integration tests, because they import their package by name, and `object new`
+        // renames it.
         for file in
             files(&folder)?.into_iter().filter(|file| !file.starts_with(folder.join("tests")))
         {
-            // Not the whole folder, or running an example would make cargo compile the node again.
+            // Watch each file and not the whole folder, or running an example would make cargo
+            // recompile the node.
             println!("cargo::rerun-if-changed={}", file.display());
             let name = file.strip_prefix(sdk)?.to_string_lossy();
             writeln!(

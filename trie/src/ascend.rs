@@ -17,9 +17,10 @@ use crate::update::{Buffers, Item};
 use smt_trie_proof::{Block, EMPTY_HASH, Hash, hash_blocks, inner_block};
 
 impl Partition {
-    /// Finishes the items `here`, which belong to one level. Updates their sums, collapses nodes
-    /// that are left with fewer than two children, and hashes the results together. Then stores
-    /// each result in its parent in `above`, or as the partition's root if there is no level above.
+    /// Finishes the [`Item`]s `here`, which belong to one level. Updates their sums, collapses
+    /// nodes that are left with fewer than two children, and hashes the results together. Then
+    /// stores each result in its parent in `above`, or as the partition's root if there is no level
+    /// above.
     pub(crate) fn ascend(&mut self, above: &mut [Item], here: &mut [Item], buffers: &mut Buffers) {
         let Buffers { blocks, hashes } = buffers;
         blocks.clear();

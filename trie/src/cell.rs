@@ -32,7 +32,8 @@ pub(crate) const POWERS: [u64; LEADING_TRITS as usize + 1] = {
 };
 
 /// Returns 3^(40 - `depth`), the number of possible leading trits with a given prefix of `depth`
-/// trits. Dividing them by it gives that prefix. `depth` must be at most 40.
+/// trits. Dividing a key's leading trits by the result gives that prefix. `depth` must be at most
+/// 40.
 #[inline]
 pub(crate) fn span(depth: u8) -> u64 {
     POWERS[usize::from(LEADING_TRITS - depth)]

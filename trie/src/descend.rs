@@ -31,8 +31,8 @@ struct Fork {
 }
 
 impl Partition {
-    /// Updates the structure of the position `item`, and appends an item to `next` for each child
-    /// that needs work. `index` is the position of `item` in its own level.
+    /// Updates the structure of the position `item`, and appends an [`Item`] to `next` for each
+    /// child that needs work. `index` is the position of `item` in its own level.
     ///
     /// Two common cases take a fast path: all changes fall below an existing node, or a single
     /// change hits an existing leaf.

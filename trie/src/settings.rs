@@ -9,8 +9,7 @@ pub const PARTITION_TRITS_MAX: u8 = 6;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
     /// The number of leading trits that all keys must share, from 0 to [`ROOT_DEPTH_MAX`]. For a
-    /// shard's trie, this is the length of the shard's address. Unlike the other settings, it
-    /// affects the hashes.
+    /// shard's trie, this is the length of the shard's address.
     pub root_depth: u8,
     /// The number of trits that select a partition, at most [`PARTITION_TRITS_MAX`]. The trie has
     /// `3^partition_trits` partitions, or only one if `root_depth + partition_trits` exceeds 40.

@@ -82,7 +82,8 @@ impl Mapped {
 }
 
 impl<T: Pod> Chunk<T> {
-    /// A mapped chunk includes cells that are not allocated yet.
+    /// Returns the chunk's cells. For a mapped chunk, this includes those that are not allocated
+    /// yet.
     #[inline]
     fn cells(&self) -> &[T] {
         match self {

@@ -76,8 +76,8 @@ impl Top {
                 self.build_subtree(from..from + width, branch + 1, root_depth, trits);
             cell.children[child_index] = at;
             cell.hashes[child_index] = hash;
-            // This never wraps for a state that an update has checked. It may wrap for a state read
-            // from files, whose root then does not match.
+            // The sum never wraps for a state that an update has checked. It may wrap for a state
+            // read from files, whose root then does not match.
             cell.sum = cell.sum.wrapping_add(sum);
         }
         let levels = Levels::new(&cell, depth, || {

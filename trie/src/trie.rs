@@ -135,7 +135,7 @@ impl Trie {
         View { settings: &self.settings, partitions: &self.partitions, top: &self.top, epoch: None }
     }
 
-    /// Returns the commitment to all keys, values and sums. It is cached, so this costs nothing.
+    /// Returns the commitment to all keys, values and sums.
     pub fn root(&self) -> Root {
         self.top.root
     }
@@ -203,6 +203,7 @@ impl Trie {
         checked.map(|()| self.top.root)
     }
 
+    /// Fills `changes` in key order. Refuses duplicate keys and oversized values.
     fn sort<V: AsRef<[u8]> + Sync>(
         &self,
         batch: &[(Key, Option<Leaf<V>>)],
@@ -236,6 +237,7 @@ impl Trie {
         self.settings.parallel == Parallel::Auto && len >= from && rayon::current_num_threads() > 1
     }
 
+    /// Checks the keys' prefix and the new total.
     fn check<V: AsRef<[u8]> + Sync>(
         &self,
         batch: &[(Key, Option<Leaf<V>>)],
@@ -243,8 +245,9 @@ impl Trie {
     ) -> Result<(), UpdateError> {
         let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(()) };
         let want = self.root_depth();
-        // The prefix is not stored, so take it from the topmost node (`apex`) of any non-empty
-        // partition. In an empty trie, the batch's first key defines the prefix.
+        // All keys must share a prefix, which is not stored. So take it from the topmost node
+        // (`apex`) of any non-empty partition. In an empty trie, the batch's first key defines the
+        // prefix.
         let prefix = self.top.parts.iter().find(|root| root.len > 0);
         // The batch is sorted, so if its first and last keys have the prefix, all keys do.
         for change in [first, last] {
@@ -287,6 +290,7 @@ impl Trie {
         }
     }
 
+    /// Applies the sorted `changes` to their partitions, and recomputes the root.
     fn apply<B: Batch + ?Sized>(&mut self, batch: &B, changes: &mut [Change]) {
         let parallel = self.is_parallel(changes.len(), PARALLEL_FROM);
         let mut rest = changes;

@@ -1,9 +1,9 @@
 //! Lookups, iteration and Merkle proofs for one state of a trie. This is either the current state,
 //! or an old state that the trie has retained for an epoch.
 //!
-//! A cell can skip any number of trits, but a node in a proof can skip at most 105. So a cell with
-//! a longer skip appears in proofs as a [chain](crate::levels) of two nodes: an upper node with a
-//! single child, and a lower node that branches.
+//! A [cell](crate::cell) can skip any number of trits, but a node in a proof can skip at most 105.
+//! So a cell with a longer skip appears in proofs as a [chain](crate::levels) of two nodes: an
+//! upper node with a single child, and a lower node that branches.
 
 use crate::cell::{NodeCell, Ref, Target, span};
 use crate::entry::Entry;

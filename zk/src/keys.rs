@@ -11,7 +11,7 @@ use smt_types::claim::{Claim, Tiling, TriangleProof};
 use smt_types::crypto::{Field, poseidon};
 use std::sync::Arc;
 
-/// The verifying keys of `Step` and `Join`, with the tiling that assigns one of them to each
+/// The verifying keys of `Step` and `Join`, with the [`Tiling`] that assigns one of them to each
 /// triangle. Clones share the keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Keys {

@@ -12,8 +12,6 @@
 //!
 //! The hash covers values that are precomputed from these points, rather than the points
 //! themselves. So the circuit can skip the parts of the pairings that depend only on the key.
-//!
-//! Anybody can re-randomise a proof into other valid bytes, so a proof must never serve as an id.
 
 use crate::verifier::{Shape, Verification, Word, key_hash};
 use ark_bn254::{Bn254, G2Affine};

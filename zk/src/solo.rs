@@ -39,9 +39,6 @@ pub enum SoloError {
 /// Generates a proving key from fresh secrets, which it does not return. `progress` is called with
 /// the fraction of the work that is done, from 0 to 1.
 ///
-/// This takes about 50 µs per constraint, and about 1 KB of memory per constraint in addition to
-/// the constraints themselves.
-///
 /// # Errors
 /// [`SoloError`].
 pub fn key(r1cs: &R1cs, progress: &mut dyn FnMut(f64)) -> Result<ProvingKey<Bn254>, SoloError> {

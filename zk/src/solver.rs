@@ -156,6 +156,7 @@ impl Solver {
         (0..is_check.len()).filter(|constraint| is_check[*constraint]).collect()
     }
 
+    /// Computes the signals that `step` determines.
     fn run_step(
         &self,
         step: &Step,
@@ -173,7 +174,7 @@ impl Solver {
                     1 => quotient(c, a, terms[2]) - b,
                     _ => a * b - c,
                 };
-                // Divide by the signal's coefficient. `ONE` is the index of the coefficient 1.
+                // Divide by the signal's coefficient.
                 let value = if *factor == ONE {
                     rest
                 } else {
@@ -349,6 +350,7 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Adds steps until no further constraint can be solved.
     fn run(&mut self) {
         loop {
             while let Some((constraint, may_divide)) = self

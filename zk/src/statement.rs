@@ -7,8 +7,8 @@ use ark_groth16::Proof;
 use smt_types::ShardAddress;
 use smt_types::claim::{Claim, PROOF_BYTES, TriangleProof};
 
-/// A claim that has been checked outside the circuit, with all inputs of the circuit that proves
-/// it.
+/// A [`Claim`] that has been checked outside the circuit, with all inputs of the circuit that
+/// proves it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     /// The triangle that the claim is about.

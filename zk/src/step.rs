@@ -130,7 +130,6 @@ impl Step {
         // placeholders.
         let shards = self.old.iter().map(|old| (old.leaf(), self.update(old.shard)));
         let padded = shards.chain(std::iter::repeat((Leaf::padding(), None)));
-        // A shard without an update gets placeholder keys and signatures, which are not verified.
         let unsigned = inputs::no_signers(keys.tiling().replicas())?;
         for (old, update) in padded.take(ShardAddress::count(keys.tiling().span()) as usize) {
             let new = update.map_or_else(|| old.clone(), |update| update.header.leaf());

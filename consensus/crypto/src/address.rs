@@ -20,8 +20,8 @@ use std::io::Read;
 use std::ops::Range;
 use std::str::FromStr;
 
-/// Why a text is not an address or a shard word. The error never quotes a refused address, because
-/// the text may be a secret that was pasted in the wrong place.
+/// Why a text is not an account's address or a [`ShardAddress`]. The error never quotes a refused
+/// address, because the text may be a secret that was pasted in the wrong place.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum AddressError {

@@ -295,9 +295,9 @@ pub struct JubSecretKey {
 }
 
 impl JubSecretKey {
-    /// Derives a key from `seed`. The scalar is 64 bytes of BLAKE3 output in a dedicated context,
-    /// read as little endian, mod l. If the scalar is zero (probability 2⁻²⁵¹), a counter byte
-    /// after the seed is incremented and the derivation is repeated.
+    /// Derives a key from `seed`. The secret scalar is `hash_to_scalar` of the seed. If the
+    /// scalar is zero (probability 2⁻²⁵¹), a counter byte after the seed is incremented and the
+    /// derivation is repeated.
     #[must_use]
     pub fn from_seed(mut seed: [u8; 32]) -> JubSecretKey {
         let mut counter = 0u8;

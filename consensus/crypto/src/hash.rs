@@ -141,7 +141,7 @@ domains! {
     Header = "smt 2026-11-20 snapshot header";
     /// The parts of a shard's state. The hash is the state root.
     State = "smt 2026-11-20 shard state";
-    /// The list of the cursors and outboxes that changed in an epoch.
+    /// The list of the channels that changed in an epoch.
     Links = "smt 2026-11-20 link changes";
     /// One step of the hash chain over a shard's cuts: the previous hash and the digest of the new
     /// cut's value. The result is the snapshot header's field `vector`.
@@ -181,13 +181,16 @@ domains! {
     /// A credit, or an operation's outcome and events. The hash is the key of its leaf in its
     /// epoch's transaction trie.
     Record = "smt 2026-12-30 history record";
-    /// A request id. The first bytes of the hash are the lane of the call with that id.
+    /// A request id. The first bytes of the hash are the `lane` field of the operation with that
+    /// id.
     RequestLane = "smt 2027-01-03 request lane";
-    /// The id and the terms of a request to a wallet. The hash goes into the id that is signed.
+    /// The id and the terms of a request to a wallet. The hash goes into the request id that the
+    /// wallet signs.
     WalletRequest = "smt 2027-01-03 wallet request";
-    /// The arguments of a call, as a verdict names them.
+    /// The arguments of a call.
     Arguments = "smt 2027-01-03 arguments";
-    /// A finding of what became of a call. Replicas sign the hash for a verdict.
+    /// A replica's statement of whether a call has run, and with which outcome. Replicas sign the
+    /// hash.
     Verdict = "smt 2027-01-03 verdict";
     /// An item of a log entry, as a leaf of the Merkle tree over the entry's items.
     EntryItem = "smt 2026-12-22 log item";

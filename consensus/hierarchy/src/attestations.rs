@@ -46,7 +46,8 @@ impl Attestations {
     }
 
     /// Adds an attestation, and returns whether it is new. If the signer has attested the same
-    /// summary before, the lower `open` counts, so that all replicas end up with the same one.
+    /// summary before, the lower [`Summary::open`] is kept, so that all replicas end up with the
+    /// same value.
     pub fn take(&mut self, signed: SignedSummary) -> bool {
         let is_new = self.accepts(&signed.by, &signed.summary);
         if is_new {
@@ -72,8 +73,9 @@ impl Attestations {
         with_second_lowest_open(self.agreeing())
     }
 
-    /// Returns whether a single signer has raised the settled summary's `open`. That is so if there
-    /// are just two attestations, with different values. A third attestation then decides.
+    /// Returns whether the settled summary's `open` rests on the word of a single signer. That is
+    /// so if there are just two attestations, with different values. A third attestation then
+    /// decides.
     pub(crate) fn is_open_in_doubt(&self) -> bool {
         let mut opens = self.agreeing().map(|signed| signed.summary.open);
         matches!([opens.next(), opens.next(), opens.next()], [Some(a), Some(b), None] if a != b)

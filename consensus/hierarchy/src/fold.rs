@@ -1,7 +1,7 @@
 //! The state machine by which one replica takes part in the global cut.
 //!
-//! In each round the replica [folds](Summary::fold) every triangle that contains it. If a part
-//! stays silent, an older summary of that part is used as a *stand-in*.
+//! In each round the replica [folds](Summary::fold) every triangle that contains it. If one of a
+//! triangle's three parts stays silent, an older summary of that part is used as a *stand-in*.
 //!
 //! To save messages, a triangle's replicas publish in *waves* of growing size, and stop once the
 //! summary is [settled](crate::attestations).
@@ -62,7 +62,7 @@ pub enum Effect {
     Checked(u64, Result<(), u128>),
 }
 
-/// The timing parameters of the hierarchy. All times are in microseconds.
+/// The timing parameters of the hierarchy.
 #[derive(Clone, Debug)]
 pub struct Params {
     /// Length of a round.
@@ -439,6 +439,7 @@ impl Hierarchy {
         stand_in.map_or(Part::Missing, Part::StandIn)
     }
 
+    /// Reports a new or changed summary, and schedules this replica's turn to publish it.
     fn record_fold(
         &mut self,
         now: u64,
@@ -477,8 +478,8 @@ impl Hierarchy {
 
     /// Returns how many of a triangle's replicas come before this one in the order of publishing.
     ///
-    /// The shards take turns, beginning with a pseudo-random one. So do the seats, and each shard
-    /// begins with the next one, because a summary needs the attestations of two seats.
+    /// The shards take turns, beginning with a pseudo-random one. The seats take turns too, and
+    /// each shard begins one seat further, because a summary needs the attestations of two seats.
     fn rank(&self, triangle: &ShardAddress, number: u64) -> Option<u64> {
         let NodeId { shard, replica } = self.me;
         let turn = |of: &ShardAddress, place: u64, count: u64| {
@@ -582,7 +583,7 @@ impl Hierarchy {
         );
     }
 
-    /// Picks a partner that may know the summary of the part at `address`.
+    /// Picks a connected replica that may know the summary of the part at `address`.
     fn partner(&self, address: &ShardAddress, random: u64) -> Option<NodeId> {
         let above = address.parent()?;
         let mut all = self.network.partners(self.me);

@@ -72,8 +72,6 @@ impl Summary {
     /// Returns `None` unless `parts` are the three children of one triangle, in order, well formed
     /// and from no later round than `round`. Wrong sums never cause a failure, but show up in
     /// [`Summary::total`].
-    ///
-    /// Cost: one hash of three elements.
     #[must_use]
     pub fn fold(round: u64, parts: &[Summary; 3]) -> Option<Summary> {
         let [first, second, third] = parts;

@@ -87,8 +87,8 @@ impl TriangleHeaders {
         TriangleHeaders(known.collect())
     }
 
-    /// Returns `false` if the header belongs to another triangle, is already known, or is older
-    /// than all headers that are kept.
+    /// Stores a header. Returns `false` if it belongs to another triangle, is already known, or is
+    /// older than all headers that are kept.
     pub(super) fn insert(&mut self, now: u64, certified: CertifiedHeader) -> bool {
         let Some(headers) = self.0.get_mut(&certified.header.shard) else { return false };
         let epoch = certified.header.epoch;

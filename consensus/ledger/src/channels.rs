@@ -1,7 +1,7 @@
 //! A shard's channels to and from its adjacent shards.
 //!
 //! The ledger's state root commits to them through two Merkle tries. The outbox trie has a leaf for
-//! each outgoing channel, and the cursor trie for each incoming channel.
+//! each outgoing channel, and the [cursor](ChannelPair::received) trie for each incoming channel.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie::{Leaf, Settings, Trie};

@@ -70,7 +70,8 @@ impl Execution {
     /// once, while a longer one is finished in an extra step after its last slice.
     pub(crate) fn enter(&mut self, trie: &mut Trie, objects: &mut Objects) -> bool {
         // The objects' rows differ in size, so they can need further slices after the accounts and
-        // transactions are done. Such a slice starts at `usize::MAX`, which skips all other lists.
+        // transactions are done. Such a slice starts at `usize::MAX`, so it has no accounts or
+        // transactions.
         let beyond = (!self.objects.is_entered()).then_some(usize::MAX);
         let Some(start) = self.starts.next().or(beyond) else { return true };
         let accounts = self.plan.accounts.iter().skip(start).take(self.slice);

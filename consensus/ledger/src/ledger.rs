@@ -64,8 +64,8 @@ pub struct ShardLedger {
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,
     live: Live,
-    /// The plan from the last `check_cut`. It is cached because the checked value is usually
-    /// decided next.
+    /// The changes that the last `check_cut` has computed for a proposed cut. They are cached
+    /// because that cut is usually decided next.
     planned: RefCell<Option<Planned>>,
     pub(crate) saved: Saved,
     past: Past,
@@ -310,7 +310,7 @@ impl ShardLedger {
     }
 
     /// Returns the components of the state root at the cut of `epoch`, or `None` if that cut is not
-    /// in memory. That does not depend on [`ShardLedger::limit_past`].
+    /// in memory. Cuts stay available here regardless of [`ShardLedger::limit_past`].
     #[must_use]
     pub fn parts_at(&self, epoch: Epoch) -> Option<StateParts> {
         if epoch == self.epoch { Some(self.parts()) } else { self.past.parts(epoch) }
@@ -362,6 +362,7 @@ impl ShardLedger {
         }
     }
 
+    /// Makes a fully hashed cut the newest one, and appends its changes to `writes`.
     fn finish(&mut self, execution: Execution, writes: &mut Vec<Write>) -> Snapshot {
         let Execution { epoch, plan, mut objects, rules, transactions, .. } = execution;
         let parts = self.parts();
@@ -461,8 +462,8 @@ impl Ledger for ShardLedger {
     }
 
     /// Plans a decided cut and starts its execution, in slices of `slice` accounts and payments.
-    /// The caller must first fetch all parcels that `value` consumes. If `credits` lacks any, the
-    /// result is [`CutError::ForeignCredit`].
+    /// The caller must first fetch all [`Parcel`]s that `value` consumes. If `credits` lacks any,
+    /// the result is [`CutError::ForeignCredit`].
     ///
     /// # Panics
     /// If `value` is not for the epoch after the newest cut. The caller must check that.

@@ -1,4 +1,4 @@
-//! A shard's state (accounts, payments, outboxes and cursors), and how an epoch cut changes it.
+//! A shard's state (accounts, objects and channels), and how an epoch cut changes it.
 //!
 //! # Two states
 //! The *cut state* is what the newest snapshot header commits to, and only a cut changes it. The

@@ -116,8 +116,7 @@ pub fn payment(
 /// path.
 ///
 /// The link has a Merkle consistency proof between the two histories, followed by each hand-over in
-/// between with the committee that signed it. `succession` lists the shard's committees and
-/// hand-overs.
+/// between with the committee that signed it.
 ///
 /// The link is empty if both epochs are the same. Returns `None` if nodes of the history are
 /// missing.

@@ -26,8 +26,7 @@ impl ShardLedger {
     /// [`ShardLedger::open`] reads, and the nodes of the history's Merkle tree that later proofs
     /// need.
     ///
-    /// This copies the whole state, so a node writes [`ShardLedger::bulk`] in parts instead. A cut
-    /// writes only its own changes.
+    /// This copies the whole state, so a node writes [`ShardLedger::bulk`] in parts instead.
     #[must_use]
     pub fn writes(&self) -> Vec<Write> {
         self.bulk().chain(self.replacing()).collect()

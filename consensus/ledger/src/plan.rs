@@ -261,10 +261,11 @@ impl Base<'_> {
 
 /// Checks that no account would be overdrawn without the refunds in `refused`.
 ///
-/// A message is refunded if it finds no room, and that depends on the cut's other messages: one
-/// more can even make room for it, by crowding out others. So a payment that a refund funds could
-/// be valid in one report and overdraw its payer in the union of the reports, or be valid when the
-/// cut is checked and not when it is executed together with the objects' own messages.
+/// A message is refunded if it finds no room, which depends on the cut's other messages: an
+/// additional message can even make room for it, by crowding out others. So a payment that relies
+/// on a refund could be valid in one replica's [report](smt_types::report::Report), but overdraw
+/// its payer in the union of all reports. It could also pass the cut's check, and fail once
+/// execution adds the objects' own messages.
 fn check_without_refunds(
     accounts: &[(Address, Account)],
     refused: &[Credit],
@@ -439,6 +440,8 @@ impl Planner<'_> {
         Ok(packed)
     }
 
+    /// Keeps the messages for objects that find room, preferring those with money. Refunds the
+    /// others, and returns their refusals.
     fn admit(&mut self) -> Vec<Credit> {
         if self.for_objects.is_empty() {
             return Vec::new();

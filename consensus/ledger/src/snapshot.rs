@@ -14,7 +14,7 @@
 //! votes and keys are not part of the state.
 //!
 //! Once a committee is known to have closed with a [hand-over](smt_types::HandOver), only its last
-//! header is accepted, because its old keys may have leaked since.
+//! header is accepted, because its keys may have leaked since.
 //!
 //! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until
 //! [`ShardLedger::release`]. That costs the memory of the rows that have been replaced since, and

@@ -92,7 +92,8 @@ pub(crate) fn read_meta(shard: ShardAddress, reader: &dyn Reader) -> Result<Meta
     Ok(meta)
 }
 
-/// Fails if a record is damaged, or if its key does not name another shard of the same level.
+/// Reads the stored channels. Fails if a record is damaged, or if its key does not name another
+/// shard of the same level.
 pub(crate) fn read_channels(
     shard: ShardAddress,
     reader: &dyn Reader,

@@ -3,7 +3,7 @@
 //!
 //! To continue from a cut that it has not executed, a replica needs three things:
 //!
-//! - The cut's [`Decision`]. The next cut's value refers to the digest of this value.
+//! - The cut's [`Decision`]. The next cut's value refers to the digest of the decided value.
 //! - The cut's certified header.
 //! - The credits that the shard's outboxes still have to deliver.
 //!

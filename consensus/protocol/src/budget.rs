@@ -2,9 +2,9 @@
 //! (protocol.md 9.7).
 //!
 //! The *log's time* is the timestamp of its newest entry. As the log's time advances, both buckets
-//! refill at the rates in [`Budgets`], up to one second's worth. An item runs only while neither
-//! bucket is empty, and may overdraw them. So in t seconds of the log, items use at most the budget
-//! of t + 1 seconds plus one call.
+//! refill at the rates in [`Budgets`], up to one second's worth. An [`Item`] of an entry runs only
+//! while neither bucket is empty, and may overdraw them. So in t seconds of the log, items use at
+//! most the budget of t + 1 seconds plus one call.
 //!
 //! To give fuel and bytes a common measure, an amount is expressed as the time that its bucket
 //! needs to regain it, in nanoseconds.
@@ -28,7 +28,8 @@ pub const ENTRY_BYTES: u64 = 512;
 /// The bytes charged for an item, in addition to an operation's arguments.
 pub const ITEM_BYTES: u64 = 256;
 
-/// More bytes than a single item uses. The ledger asserts this of its largest call.
+/// An upper bound on the bytes that a single item uses. The ledger asserts that its largest call
+/// stays below it.
 pub const ITEM_BYTES_MAX: u64 = 2 << 20;
 
 /// The largest overdraft at any rate, in bytes.
@@ -97,8 +98,8 @@ pub enum Share {
 }
 
 impl Share {
-    /// Returns the share that an item is charged to. For an operation, `of_lane` looks it up by the
-    /// operation's lane.
+    /// Returns the share that an item is charged to. For an operation, `of_lane` looks the share up
+    /// by the operation's [lane](LaneId).
     pub fn of(item: &Item, has_prices: bool, of_lane: impl FnOnce(&LaneId) -> Share) -> Share {
         match *item {
             Item::Operation(ref signed) => of_lane(&signed.operation.lane_id()),
@@ -209,8 +210,8 @@ impl Budget {
 /// An item is stored even if an empty bucket keeps it from running. So only withholding votes stops
 /// a Byzantine sequencer from filling the disks.
 ///
-/// An honest sequencer needs room for one item and for the entries that are on their way. No call
-/// runs until an overdraft is repaid, so a low rate allows little more.
+/// An honest sequencer needs room for one item and for the entries that are on their way. A low
+/// refill rate allows little more than that, because no call runs until the overdraft is repaid.
 #[must_use]
 pub fn overdraft_bytes(budgets: &Budgets) -> u64 {
     scale(budgets.bytes_per_second, 3, 2).saturating_add(ITEM_BYTES_MAX).min(OVERDRAFT_BYTES_MAX)

@@ -171,13 +171,13 @@ pub(crate) struct SlotState {
     /// nor applies a payment at the slot.
     pub(crate) forked: bool,
     /// Every occurrence of this slot in a live batch, as (payment, batch, index) in ascending
-    /// order. Usually there is just one.
+    /// order.
     pub(crate) positions: SmallVec<[(PaymentId, Digest, u16); 1]>,
 }
 
 impl SlotState {
     /// Reads fields from all over the struct, so that [`Table::prefetch_values`] loads it into the
-    /// cache. The result has no meaning.
+    /// cache.
     pub(crate) fn touch(&self) -> bool {
         self.lock.is_some()
             ^ self.certified.is_some()
@@ -207,8 +207,8 @@ pub(crate) struct Load {
 #[derive(Clone, Debug)]
 pub(crate) struct PendingReceipts {
     header: BatchHeader,
-    /// The payments that cuts have taken. In a closed committee's batch, these are all whose slots
-    /// cuts have passed.
+    /// The payments that cuts have taken. If the batch's committee has closed, these are the
+    /// payments whose slots a cut has passed.
     passed: Bitmap,
     /// The cut after which this replica stops waiting.
     until: Epoch,

@@ -2,14 +2,14 @@
 //! rule "compare-ends" in protocol.md 4.7).
 //!
 //! A replica verifies and executes everything in its shard, but it takes incoming credits on the
-//! word of other replicas. So it regularly sends its cursor to its partner in the source shard, who
-//! looks for that point in the outbox that it has computed itself. Partners belong to one operator.
-//! If every cursor of an operator lies on that operator's own outbox, then its replicas together
-//! have executed the whole network.
+//! word of other replicas. So it regularly sends its [cursor](crate::channels) to its
+//! [partner](crate::topology) in the source shard, who looks for that point in the outbox that it
+//! has computed itself. Partners belong to one operator. If every cursor of an operator lies on
+//! that operator's own outbox, then its replicas together have executed the whole network.
 //!
 //! A cursor that has left the source's chain never returns to it, so nothing has to be stored. The
-//! replica only reports an unmatched channel. It does not stop, because that would give each hacked
-//! machine a switch for its neighbours.
+//! replica only reports an unmatched channel. It does not stop, because one hacked machine could
+//! then halt its neighbours.
 
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
@@ -22,9 +22,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 const INTERVAL_US: u64 = 5_000_000;
 
-/// A channel is *unmatched* while the outbox has none of the partner's last so many cursors, which
-/// span 30 s. Each cursor is looked up again with the later ones, because a replica that is a few
-/// seconds late may always be asked about credits that it has not computed yet.
+/// A channel is *unmatched* once this many of the partner's cursors in a row, 30 s of them, are not
+/// found in the outbox. A missed cursor is looked up again when later ones arrive, because a
+/// replica that is a few seconds late may always be asked about credits that it has not computed
+/// yet.
 const MISSES_MAX: usize = 7;
 
 /// What a replica knows about its partner's end of a channel.
@@ -55,8 +56,8 @@ impl ChannelEnds {
         }
     }
 
-    /// Sending cursors needs neither a vote nor a certified header, because dishonest seats can
-    /// take both away.
+    /// Sends our cursors to our partners. This needs neither a vote nor a certified header, because
+    /// dishonest seats can take both away.
     pub(crate) fn send_cursors(&self, cx: &mut Cx<'_>) {
         cx.arm(INTERVAL_US, Timer::Cursors);
         let me = cx.me();
@@ -92,7 +93,8 @@ impl ChannelEnds {
 }
 
 /// Returns whether `cursor` is the end of our outbox to `destination`, or the beginning of a parcel
-/// in it. A pruned parcel is no excuse, because the destination's acknowledgements control pruning.
+/// in it. A pruned parcel counts as missing, because parcels are pruned only once the destination
+/// has acknowledged them.
 fn is_on_outbox(cx: &Cx<'_>, destination: ShardAddress, cursor: &Channel) -> bool {
     let end = cx.ledger.outbox(destination);
     if cursor.count >= end.count {

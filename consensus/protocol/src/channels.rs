@@ -10,8 +10,8 @@
 //!
 //! 1. A cut of the source adds credits to a channel. The cut's header lists that channel: it
 //!    commits to the count, the sum of money and the chain's digest.
-//! 2. Each replica of the source sends the certified header and the credits to its partner in the
-//!    destination, which verifies the credits against the header.
+//! 2. Each replica of the source sends the certified header and the credits to its
+//!    [partner](crate::topology) in the destination, which verifies the credits against the header.
 //! 3. A cut of the destination consumes the credits. Its header goes back to the source as the
 //!    acknowledgement.
 //!
@@ -114,8 +114,8 @@ fn receivable_max(cx: &Cx<'_>, supply: Amount) -> u128 {
     }
 }
 
-/// Returns whether our peers would accept a cut whose stamp is higher than `stamp`, the stamp of
-/// another shard's header. They would not if `stamp` is too far ahead of the wall clock.
+/// Returns whether our peers would accept a cut whose [`Stamp`] is higher than `stamp`, the stamp
+/// of another shard's header. They would not if `stamp` is too far ahead of the wall clock.
 fn is_adoptable(cx: &Cx<'_>, stamp: Stamp) -> bool {
     cx.clocks.check(cx.now, Limit::Merge, stamp).is_some()
 }
@@ -357,6 +357,7 @@ impl Channels {
         }
     }
 
+    /// Appends the requests for missing credits and overdue acknowledgements.
     pub(crate) fn missing(&self, cx: &Cx<'_>, named: &[Named], missing: &mut Vec<Missing>) {
         for Named { point, by, is_vouched } in named {
             let Some(inbox) = self.inboxes.get(&point.source).filter(|inbox| !inbox.holds(point))
@@ -377,7 +378,6 @@ impl Channels {
             }
         }
         for (source, inbox) in &self.inboxes {
-            // Ask the replica that has reported the most credits of this source first.
             let claimant = named
                 .iter()
                 .filter(|named| named.point.source == *source)
@@ -495,8 +495,8 @@ pub(crate) fn credits_for(
     Some(with_credits(reader, here, header, destination, first))
 }
 
-/// If the credits do not all fit, the message has the last of them, because the receiver verifies
-/// the chain backwards.
+/// Builds a message with `header` and its credits from `first` on. If they do not all fit, it has
+/// the last of them, because the receiver verifies the chain backwards.
 fn with_credits(
     reader: &dyn Reader,
     here: ShardAddress,

@@ -61,7 +61,7 @@ impl Stamp {
     }
 }
 
-/// A stamp that may be merged into the clocks. Only this module can create one.
+/// A stamp that may be merged into the clocks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Checked(Stamp);
 
@@ -156,8 +156,6 @@ impl Clocks {
 
     /// Returns the stamp as checked, or `None` if it is further ahead than `limit` allows.
     pub(crate) fn check(&self, now: u64, limit: Limit, stamp: Stamp) -> Option<Checked> {
-        // The stamp passes if it is at most `drift_us` ahead of the wall clock, or at most
-        // `step_us` above the shard's time or `causes_us`.
         let (drift_us, causes_us, step_us) = match limit {
             Limit::Vote => (MAX_DRIFT_US, 0, STEP_US),
             Limit::Merge => (MAX_DRIFT_US / 2, 0, STEP_US / 2),
@@ -191,7 +189,7 @@ impl Clocks {
         Checked(stamp)
     }
 
-    /// A quorum has signed the header, so stamps up to it are accepted from now on.
+    /// Records the stamp of a certified header. Stamps up to it are accepted from now on.
     pub(crate) fn see_header(&mut self, CertifiedHeader { header, .. }: &CertifiedHeader) {
         self.agreed_us = self.agreed_us.max(Stamp::new(header.lamport, header.dense).height());
     }

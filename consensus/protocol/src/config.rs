@@ -91,9 +91,9 @@ pub struct Params {
     pub window_payments: usize,
     /// How long a batch stays in the window if some of its slots are still not decided by a cut.
     pub keep_open_us: u64,
-    /// The number of credits at which a cut stops consuming more. A cut never splits a parcel, so
-    /// it still finishes the last parcel of each source shard. [`Routes::share`] divides this
-    /// number among the sources.
+    /// The number of credits at which a cut stops consuming more. A cut never splits a
+    /// [parcel](crate::channels), so it still finishes the last parcel of each source shard.
+    /// [`Routes::share`] divides this number among the sources.
     pub cut_credits: u64,
     /// The maximum number of payments in the gateway's mempool.
     pub hold_max: usize,

@@ -212,7 +212,7 @@ pub enum Unordered {
     /// The shard has no such object.
     #[error("there is no such object")]
     UnknownObject,
-    /// Another operation has used the seq in this lane.
+    /// Another operation has used the seq in this [lane](smt_types::LaneId).
     #[error("seq {got} is used, the next of this lane is {next}")]
     SeqUsed {
         /// The operation's seq.
@@ -342,8 +342,8 @@ pub enum Event {
     /// Another shard has certified two headers for this epoch, so more of its replicas are faulty
     /// than its committee tolerates. This is reported only once.
     OtherForked(ShardAddress, Epoch),
-    /// For 30 s, our partner in this shard has claimed to have consumed credits that are not in our
-    /// outbox. Either one of us is far behind, or credits were forged.
+    /// For 30 s, our [partner](crate::topology) in the given shard has claimed to have consumed
+    /// credits that are not in our outbox. Either one of us is far behind, or credits were forged.
     Unmatched(ShardAddress),
     /// The channel to this shard is no longer unmatched.
     Matched(ShardAddress),
@@ -392,7 +392,8 @@ pub enum Ignored {
     /// The cut or report builds on a different previous cut than this replica's.
     #[error("it extends another cut")]
     OtherBase,
-    /// The message's stamp is further ahead than this replica accepts from a single peer.
+    /// The message's [stamp](crate::clocks) is further ahead than this replica accepts from a
+    /// single peer.
     #[error("its clocks are too far ahead")]
     ClockAhead,
     /// The sender is not the proposer of the view, or the view is over or far ahead.

@@ -125,8 +125,8 @@ pub(crate) struct EpochState {
     pub(crate) propose_at: u64,
     /// The first batch in a view's proposal that this replica lacked when it last checked.
     pub(crate) lacking: Option<(View, BatchBits)>,
-    /// The replicas whose reports have turned out not to be sound. Their lists cannot change in
-    /// this epoch.
+    /// The replicas whose reports are not *sound*: the ledger cannot execute their payments. Their
+    /// lists cannot change in this epoch.
     unsound: BTreeSet<ReplicaIndex>,
     /// The last view whose value has been checked in full, so that a wrong one is not checked
     /// again.
@@ -409,7 +409,7 @@ impl EpochState {
         }
     }
 
-    /// Two payments at one slot prove a fork.
+    /// Stops the cuts if `error` is two payments at one slot, which proves a fork.
     fn note_fork(&mut self, cx: &mut Cx<'_>, error: &CutError) {
         if matches!(error, CutError::TwoAtSlot { .. }) {
             self.stop_cuts(cx, error.to_string());
@@ -530,8 +530,8 @@ pub(crate) fn schedule(cx: &mut Cx<'_>) {
     cx.arm(next.saturating_sub(cx.now), Timer::Epoch);
 }
 
-/// Sends the decision of `epoch` to a peer that is behind, if the store has it. That counts as an
-/// answer, because a short vote can cause a long decision.
+/// Sends the decision of `epoch` to a peer that is behind, if the store has it. It is charged to
+/// the peer's rate limit for answers, because a short vote can trigger a long decision.
 fn send_decision(cx: &mut Cx<'_>, fetcher: &mut Fetcher, to: NodeId, epoch: Epoch) {
     if fetcher.may_answer(cx.now, to)
         && let Some(decision) = stored::decision(cx.reader, epoch)

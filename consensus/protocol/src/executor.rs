@@ -55,8 +55,6 @@ impl Job {
 
     /// Runs the first entry, and further ones until a few milliseconds' worth of fuel is used. This
     /// is a pure function.
-    ///
-    /// The results include the writes that store each operation's outcome and its `Outputs`.
     #[must_use]
     pub fn run(&self) -> Results {
         let (executed, objects) = self.runner.run(&self.entries);
@@ -71,7 +69,8 @@ impl Job {
             }
         }
         // Index the operations by the objects that they have called, directly or through a program.
-        // Index each lane's first operation by that lane too, for verdicts.
+        // Also index the first operation of each lane, because `verdicts.rs` looks calls up by
+        // their lane.
         for (entry, executed) in self.entries.iter().zip(&executed) {
             let mut ordinals: BTreeMap<_, Vec<u64>> = BTreeMap::new();
             for (ran, item) in executed.with_items(entry) {

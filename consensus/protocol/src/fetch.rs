@@ -118,8 +118,8 @@ impl Fetcher {
         self.hints.get_mut(batch).map(|hint| std::mem::take(&mut hint.early)).unwrap_or_default()
     }
 
-    /// Waiting for the next round to drop a hint could exhaust the peer's limit, because a burst of
-    /// messages can bring many hints between two rounds.
+    /// Drops a hint at once. A burst of messages could otherwise exhaust the peer's limit of hints
+    /// before the next round.
     pub(crate) fn drop_hint(&mut self, batch: &Digest) {
         self.hints.remove(batch);
     }
@@ -210,8 +210,8 @@ impl Quotas {
     fn take(&mut self, provider: NodeId, ask: &Ask) -> bool {
         let mut size = usize::from(MAX_BATCH_PAYMENTS);
         if let Ask::Excerpt(_, bits) = ask {
-            // Until the cut is decided, only those who name payments are asked for them. So a liar
-            // cannot make honest peers serve its list.
+            // Until the cut is decided, payments are requested only from the replicas that have
+            // named them. So a Byzantine replica cannot make honest peers serve its list.
             if ![None, Some(provider.replica)]
                 .iter()
                 .any(|by| self.missing.contains(&(ask.clone(), *by)))

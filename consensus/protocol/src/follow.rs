@@ -16,7 +16,7 @@ use smt_types::{Bitmap, Digest, Epoch, Excerpt, ShardAddress};
 const HEADERS_MAX: usize = 16;
 
 /// Answers a follower's request to a replica of shard `here`. The answer is empty if the store has
-/// nothing for it, or if only committee members may make that request. `now_us` is the wall clock.
+/// nothing for it, or if only committee members may make that request.
 #[must_use]
 pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
     match ask {

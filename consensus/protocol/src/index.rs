@@ -101,7 +101,8 @@ pub fn is_deferrable(write: &Write) -> bool {
         Column::Payment | Column::History | Column::Credited => true,
         Column::CutBatch | Column::Indexed => true,
         Column::Unindexed => write.value.is_none(),
-        // A request id is deleted together with the write that raises the floor.
+        // A request id's deletion must be committed with the write that raises the floor
+        // (`requests.rs`).
         Column::Request => write.value.is_some(),
         _ => false,
     }
@@ -348,7 +349,7 @@ impl UnindexedCut {
         for (payment, number) in self.payments.iter().zip(&mut received) {
             add(Column::Payment, payment.id.0.0, Row::Payment(number));
             if !payment.request.is_nil() {
-                // Only the first bytes count, so the rest of the sort key can be anything.
+                // Only the first seven bytes are used for sorting, so the padding does not matter.
                 let key =
                     std::array::from_fn(|at| payment.request.0.get(at).map_or(0, |byte| *byte));
                 add(Column::Request, key, Row::Request(number));

@@ -47,8 +47,9 @@ use std::sync::Arc;
 /// With at least this much budget left, in nanoseconds, an honest sequencer can afford any item.
 const HEADROOM_NS: u64 = 500_000_000;
 
-/// How long work may wait whatever the excuse. Under overload a term lasts this long, and a
-/// new term can take 2 s on slow machines, so a shorter time would cost over a tenth of the calls.
+/// How long work may wait before members [complain](complaints), however busy the sequencer is.
+/// Under overload a term lasts this long, and a new term can take 2 s on slow machines, so a
+/// shorter time would cost over a tenth of the calls.
 const WAIT_US_MAX: u64 = 25_000_000;
 
 const WAITING_CHECK_US: u64 = 25_000;
@@ -77,7 +78,7 @@ pub(crate) struct Order {
     mempool: Mempool,
     shares: Shares,
     term: Term,
-    /// The first task of each line that has tasks due, with the time since which the line has
+    /// The first task of each [`Line`] that has tasks due, with the time since which the line has
     /// waited for one of them to run.
     tasks: BTreeMap<Line, (u64, Item)>,
     /// The epoch of the newest cut, and whether this replica was voting, at the last check for due

@@ -72,7 +72,6 @@ impl Parts {
             self.order.missing(cx, self.epoch.named_entries(cx), &mut missing);
         }
         self.channels.missing(cx, &self.epoch.named_sources(cx), &mut missing);
-        // The proposer has everything that its proposal refers to, so ask it first.
         if let Some(supplier) = self.epoch.supplier() {
             let named =
                 |ask: &Ask| matches!(ask, Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. });
@@ -139,7 +138,8 @@ impl Parts {
             }
             Ask::Excerpt(digest, bits) => {
                 if let Some((source, votes)) = self.certify.source_of(cx, &digest, &bits) {
-                    // Even a short answer, or none, can take reading and hashing the whole batch.
+                    // Charge the whole batch, because even a short answer can require reading and
+                    // hashing it.
                     self.fetcher.charge(cx.now, from, &source);
                     follow::excerpt(source, &bits, votes)
                         .into_iter()
@@ -196,7 +196,7 @@ impl Parts {
         }
     }
 
-    /// The evidence's signatures have already been verified.
+    /// Records evidence from a peer, whose signatures the gate has verified.
     pub(crate) fn on_evidence(&mut self, cx: &mut Cx<'_>, evidence: Evidence) {
         let replica = match &evidence {
             Evidence::Batches(pair) => pair.first().map(|first| first.header.gateway),

@@ -1,9 +1,9 @@
 //! Compares this replica's wall clock with those of its committee (protocol.md 5.5, the rule
 //! "clock-first").
 //!
-//! A replica with a wrong clock would sign stamps that the others refuse, and it could not retract
-//! them. So a replica signs nothing until its clock is *confirmed*: the replica and the peers whose
-//! clocks are close to its own form a quorum.
+//! A replica with a wrong clock would sign [stamps](crate::clocks) that the others refuse, and it
+//! could not retract them. So a replica signs nothing until its clock is *confirmed*: the replica
+//! and the peers whose clocks are close to its own form a quorum.
 //!
 //! The replica repeats the comparison every ten seconds, and at once if its clock might have
 //! jumped.

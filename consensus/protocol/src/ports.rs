@@ -156,7 +156,8 @@ Certificate = 4,
     LogVote = 38,
     /// operation id → (ordinal, outcome). operation id ‖ 1 → further details for clients, such as
     /// the operation's events, if there are any. Hash of a call ‖ 2 → (operation id, method, hash
-    /// of the arguments) of the operation that has run at seq 0 of the call's lane.
+    /// of the arguments) of the operation that has run at seq 0 of the call's lane. Payment id ‖ 3
+    /// → the id of the operation that the payment has caused.
     Outcome = 39,
     /// The cuts that have new log entries: the cut's last position, big endian → (epoch, first
     /// position, term).
@@ -196,8 +197,8 @@ Certificate = 4,
     /// The ledger: the low byte of an epoch → the values that this cut has replaced. The row is
     /// deleted once the cut's header is certified.
     Undo = 53,
-    /// (epoch, number of a batch among those of that cut) big endian → header digest. The three
-    /// rows of a payment in `Payment` and `History` need only the number that way.
+    /// (epoch, number of a batch among those of that cut) big endian → header digest. The rows in
+    /// `Payment` and `History` can then name a batch by its short number.
     CutBatch = 54,
 }
 }
@@ -268,7 +269,8 @@ impl JoinedPayment {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestKey {
     id: u128,
-    /// The second half of the payer's address. Nobody can find another key with the same half.
+    /// The second half of the payer's address. Nobody can find another public key whose address has
+    /// the same half.
     payer: u128,
 }
 
@@ -414,8 +416,8 @@ pub struct Ran {
 /// The results of running one log entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Executed {
-    /// The operations that have run. An operation that was not the next of its lane has changed
-    /// nothing, and is left out.
+    /// The operations that have run. An operation that was not the next of its [lane](LaneId) has
+    /// changed nothing, and is left out.
     pub ran: Vec<Ran>,
     /// The fuel and bytes that each item has used.
     pub used: Vec<Used>,
@@ -640,12 +642,12 @@ pub trait Ledger {
     /// Returns the newest cut's epoch.
     fn epoch(&self) -> Epoch;
 
-    /// Returns what the newest cut records about the request ids in all cuts: the latest time among
-    /// them in microseconds, and apart from that the ids that are dated after the cut.
+    /// Returns the latest time among the request ids in all cuts, in microseconds. Ids that are
+    /// dated after the newest cut do not count, and are returned separately.
     fn request_ids(&self) -> (u64, Vec<(RequestKey, PaymentId)>);
 
-    /// Returns the time at which the network stopped that this one continues, in microseconds, or 0
-    /// if it continues none.
+    /// Returns when the network that this one continues has stopped, in microseconds, or 0 if there
+    /// is none.
     fn restarted_us(&self) -> u64;
 
     /// Returns the live state of a lane, or `None` if the shard has no such object.

@@ -174,9 +174,8 @@ impl Pruner {
     /// records, so it also revisits those that an earlier pruner had to keep.
     #[must_use]
     pub fn new(here: ShardAddress) -> Pruner {
-        // Start the scan of `Column::LogVote` after the empty key. That row is not an old vote and
-        // must never be deleted. It holds the newest quorum of prepare votes for the log, which our
-        // own votes rely on.
+        // Start the scan of `Column::LogVote` after the empty key. Its row holds the newest quorum
+        // of prepare votes for the log, which our own votes rely on.
         let resume_at = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
         Pruner {
             here,
@@ -191,7 +190,7 @@ impl Pruner {
     /// Returns whether the newest slice may still be committed. A cut can take payments from a
     /// batch of any age, and the slice would then delete them together with our new applied record.
     ///
-    /// No other commit may come between this check and that of the slice. If the check fails, the
+    /// No other commit may come between this check and the slice's commit. If the check fails, the
     /// caller must drop the slice and call [`Pruner::start_again`].
     #[must_use]
     pub fn is_current(&self, reader: &dyn Reader) -> bool {
@@ -415,6 +414,7 @@ impl Pruner {
         rows.into_iter().map(|(key, _)| stored::delete(column, key)).collect()
     }
 
+    /// Deletes a slice of the old rows in the `BY_EPOCH` columns.
     fn prune_cuts(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         for column in BY_EPOCH {
             loop {
@@ -485,6 +485,7 @@ impl Pruner {
         Vec::new()
     }
 
+    /// Deletes a slice of the old headers, except those that still prove a channel's state.
     fn prune_headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         // For each channel, `LastChange` has the epoch of our newest header that changed it, and
         // `linked` has that of the other shard's.
@@ -530,8 +531,8 @@ impl Pruner {
 }
 
 /// Returns whether the eviction record at `key` is the batch's last, so that the batch may be
-/// deleted. That is not the case if a cut has since taken payments of the batch. That leaves
-/// another record, and the batch is deleted through that one.
+/// deleted. That is not the case if a cut has since taken payments of the batch. Such a cut writes
+/// a later eviction record, through which the batch is deleted.
 fn is_last_eviction(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
     // The replica may be evicting the batch right now, which moves it from `Live` to `Forgotten`.
     // Read the columns in that same order, so that we see the batch in at least one of them.

@@ -167,8 +167,8 @@ impl<L: Ledger> Replica<L> {
             .map(|pair| (pair.peer, pair.sent.count.saturating_sub(self.consumed_by(pair.peer))))
     }
 
-    /// Returns what we know about our partner's end of the channel to each adjacent shard. A
-    /// follower has no partners.
+    /// Returns what we know about our [partner](crate::topology)'s end of the channel to each
+    /// adjacent shard. A follower has no partners.
     pub fn partner_ends(&self) -> impl Iterator<Item = (&ShardAddress, &PartnerEnd)> {
         self.parts.channel_ends.0.iter().filter(|_| !self.me().is_follower())
     }

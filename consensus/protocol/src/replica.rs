@@ -115,8 +115,8 @@ impl<L: Ledger> Replica<L> {
     }
 
     /// Takes over what `old` has learnt without storing it. Call this on the replica that was
-    /// recovered from a fetched state, because peers can force a state sync and must not be able to
-    /// erase an alarm that way.
+    /// recovered from a fetched state, so that peers cannot clear an unmatched channel or a stop of
+    /// voting by forcing a state sync.
     pub fn inherit(&mut self, old: &Self) {
         self.parts.channel_ends = old.parts.channel_ends.clone();
         if let Voting::No(reason) = &old.right.voting
@@ -426,7 +426,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
     }
 }
 
-/// Passes a due [`Timer`] to its handler. The variants describe what each does.
+/// Passes a due [`Timer`] to its handler.
 fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
     let Parts { certify, epoch, order, fetcher, .. } = parts;
     match timer {

@@ -4,14 +4,15 @@
 //! an honest voter, so cuts keep at most one payment with each id.
 //!
 //! A replica may forget ids, but only by raising its *floor*: a time at or below which it refuses
-//! all ids. So the invariant is that it knows every used id above its floor. Replicas remember
-//! different spans, which is why ids are checked only when voting, and never when applying.
+//! all ids. So the invariant is that it knows every used id above its floor. Replicas have
+//! different floors, which is why ids are checked only when voting, and never when applying.
 //!
 //! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A
-//! voter also refuses a payment if that id is used.
+//! voter also refuses a payment if the id that would revoke it is used.
 //!
 //! Each id in a cut gets a row in `Column::Request`, which outlasts its epoch. The rows are written
-//! late (`index.rs`), so recent ids are kept in memory too. That also spares new ids a read.
+//! late (`index.rs`), so recent ids are kept in memory too. A new id can then be checked without
+//! reading the store.
 
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
@@ -76,7 +77,7 @@ pub(crate) fn inherit(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<It
 #[derive(Clone, Copy, Debug)]
 struct Use {
     payment: PaymentId,
-    /// The cut after whose index rows the store has this id, or `None` while it is in no cut.
+    /// The cut whose index rows include this id, or `None` while it is in no cut.
     epoch: Option<Epoch>,
 }
 
@@ -97,7 +98,8 @@ impl Recent {
         self.seconds.get(&second(key.time_us()))?.get(key)
     }
 
-    /// A use that is in no cut may be undone, so it never replaces one that is.
+    /// Records a use of an id. A use that is in no cut may be undone, so it never replaces a use in
+    /// a cut.
     fn insert(&mut self, key: RequestKey, new: Use) {
         let second = second(key.time_us());
         if !self.seconds.contains_key(&second) {
@@ -137,7 +139,8 @@ impl Recent {
     }
 
     fn count_after(&self, time_us: u64) -> u64 {
-        // Count the other ids, because only their number has a bound.
+        // Subtract the earlier ids from the total, because the later ones can span any number of
+        // seconds.
         let due = self.seconds.range(..=second(time_us)).map(|(_, ids)| ids.len()).sum();
         self.len.saturating_sub(due) as u64
     }
@@ -284,7 +287,7 @@ impl Requests {
         let rows = self.add_unwritten(epoch, payments);
         self.span.count = self.span.count.saturating_add(rows);
         self.ahead = self.recent.count_after(cx.now);
-        // Rows are committed late, so the store has all ids only once it shows the adopted ones.
+        // Rewrite the adopted rows until the store shows them, because they are committed late.
         self.adopted.retain(|row| cx.reader.get(row.column, &row.key).is_none());
         cx.effects.writes.extend_from_slice(&self.adopted);
         if self.adopted.is_empty() {
@@ -306,7 +309,8 @@ impl Requests {
     pub(crate) fn evict(&mut self, cx: &Cx<'_>, stored: Epoch) {
         let old_us = cx.clocks.cut_us().saturating_sub(RECENT_US);
         let is_written = |used: &Use| used.epoch.is_some_and(|epoch| epoch <= stored);
-        // A cut can keep an id whose time we have forgotten. The search must come back for its row.
+        // A cut can include an id that is older than the ids already deleted. So move `oldest`
+        // back, or `forget` would skip its row.
         if let Some(first_us) = self.recent.remove_before(old_us, is_written) {
             let first = RequestKey::first_at(first_us).to_key();
             self.oldest = first.min(std::mem::take(&mut self.oldest));

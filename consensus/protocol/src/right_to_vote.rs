@@ -95,8 +95,6 @@ impl Parts {
         for digest in open {
             let Some(state) = self.certify.batches.get(&digest) else { continue };
             let gateway = cx.id.peer(state.batch.header.gateway);
-            // Vote, unless the other two replicas of a triad have already made the batch final, or
-            // our committee is closing.
             if !state.voted && !state.is_final_without_us(cx.id) && cx.is_working() {
                 self.certify.vote_on(cx, digest, gateway);
             }

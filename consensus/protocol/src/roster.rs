@@ -100,7 +100,6 @@ impl Roster {
         let header = &hand_over.header;
         let known = self.of(header.shard).ok_or(Refused::Foreign("hand-over"))?;
         self.signer_of(header)?;
-        // If that committee is known to have closed, accept only the header that closed it.
         if let Some(first) = known.hand_over_after(header.epoch) {
             return if first.header == *header {
                 Ok(first.clone())

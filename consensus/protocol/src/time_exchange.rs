@@ -31,8 +31,6 @@ impl Parts {
             return cx.ignore(Ignored::Unfit);
         }
         cx.round_trips.take(cx.now, &id.committee, from.replica, time.asked_us);
-        // The mempool's capacity depends on the round trip, because payments stay there while their
-        // votes are in flight.
         self.certify.mempool.round_trip = cx.round_trip();
         if cx.is_voting() && !was_voting {
             self.begin_voting(cx);

@@ -31,7 +31,7 @@ pub fn adjacent(shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
 
 /// Returns the number of hops between adjacent shards on the shortest path from `from` to `to`.
 /// Each differing trit above the district takes one hop, and all trits within the district take one
-/// hop together. A network has at most nine levels, so the result is at most 7.
+/// hop together.
 #[must_use]
 pub fn distance(from: ShardAddress, to: ShardAddress) -> usize {
     let (above, differs) = (district(from).level(), |at: u8| from.trit(at) != to.trit(at));

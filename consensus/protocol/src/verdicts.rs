@@ -2,7 +2,7 @@
 //! with a request id (protocol.md 9.10).
 //!
 //! A finding follows from the final log, so it cannot change and need not be stored. A replica
-//! signs "never ran" only if it would still have the call's outcome.
+//! signs "never ran" only if it would still have the outcome had the call run.
 
 use crate::ports::{Ledger, Reader};
 use crate::replica::Replica;

@@ -1,15 +1,16 @@
 //! Keeps a restart from making two payments with one request id.
 //!
 //! A payment can be certified although a cut has voided its slot. Its payer may then have paid the
-//! same id at a later seq. If that cut is lost, a restart finds both attempts. The later one is
-//! right: an honest voter accepted it, and would not have done so if the earlier one had been kept.
+//! same id at a later seq. If that cut is lost, a restart finds both attempts. It keeps the later
+//! one, because an honest voter would not have accepted that attempt unless the earlier one was
+//! void.
 
 use smt_types::credit::Credit;
 use smt_types::payment::Memo;
 use smt_types::{Address, Payment, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns those of the `candidates` whose request id a later candidate of the same payer has too.
+/// Returns the `candidates` whose payer has used the same request id again in a later candidate.
 ///
 /// `signed` has the payments whose signed form is known. Of the others only a credit is known,
 /// which has no request id.
@@ -40,8 +41,8 @@ pub(crate) fn replaced<'a>(
     replaced
 }
 
-/// Returns the payment behind `credit`, if it has the request id of `other`, a payment of the same
-/// payer. The credit names the payment's hash, which confirms the guess.
+/// Reconstructs the payment behind `credit`, by guessing that it has the request id of `other`, a
+/// payment of the same payer. Returns `None` unless the guess has the hash that the credit names.
 fn with_id_of(other: &Payment, credit: &Credit) -> Option<Payment> {
     let Credit { seq, payee, amount, .. } = *credit;
     let memo = Memo::new(credit.memo()?.to_vec()).ok()?;

@@ -54,12 +54,14 @@ impl Base<'_> {
         self.export.header().digest()
     }
 
-    /// Returns whether the shard has ended with this state, which then has all that was final.
+    /// Returns whether this state has the shard's [final header](SnapshotHeader::is_end), and so
+    /// contains everything that was final.
     pub(crate) fn has_ended(&self) -> bool {
         self.export.header().is_end() && !self.is_forked
     }
 }
 
+/// Groups the exports, evidence and verified headers by shard.
 pub(crate) fn by_shard<'a>(
     network: &'a Network,
     exports: &[&'a Named],
@@ -160,8 +162,8 @@ impl<'a> Sources<'a> {
             );
             (seats.len() < needed).then_some(text)
         };
-        // A header with a later epoch is forged if its time is not later too, or if a quorum of
-        // stores lacks it.
+        // A later header counts as forged unless its time is later too, and the exports have fewer
+        // than a quorum's stores.
         let is_later = |other: &SnapshotHeader| {
             other.epoch > epoch && other.dense.time_us > export.header().dense.time_us
         };
@@ -219,7 +221,8 @@ impl<'a> Sources<'a> {
     /// also returns `None` for an outdated copy of a store. Such a copy is recognized by a later
     /// header with the seat's signature.
     fn seat_of(&self, export: &Export) -> Option<u8> {
-        // The newest report that the store's replica has signed proves which seat it had.
+        // The newest [`Export::report`] that the store's replica has signed proves which seat it
+        // had.
         let report = export.report.as_ref().filter(|report| report.shard == self.shard)?;
         let key = self.succession.newest().keys(report.replica)?.ed25519;
         let all = self

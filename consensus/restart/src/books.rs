@@ -1,6 +1,6 @@
 //! The accounts of the whole network during the [last cut](crate::LastCut).
 //!
-//! Each shard enters it with its [base state](crate::base::Base). All shards are handled together
+//! Each shard starts from its [base state](crate::base::Base). All shards are handled together
 //! here, so every credit reaches its payee at once.
 //!
 //! A key is debited only for a payment that it has signed and can fund. A credit in another shard
@@ -150,8 +150,8 @@ impl<'a> Books<'a> {
         self.early.values().flatten()
     }
 
-    /// Returns whether a credit's payer is a key that has used its seq, and so cannot have made it
-    /// in a lost cut.
+    /// Returns whether the payer has already used the credit's seq, and so cannot have sent the
+    /// credit in a lost cut.
     pub(crate) fn has_used_seq(&self, Credit { payer, seq, .. }: &Credit) -> bool {
         let is_skipped = self.skipped.iter().any(|(of, seqs)| of == payer && seqs.contains(&seq.0));
         *seq < self.position(payer).next_seq && !is_skipped
@@ -187,7 +187,8 @@ impl<'a> Books<'a> {
         let all: BTreeSet<Address> = self.candidates.keys().map(|slot| slot.payer).collect();
         loop {
             self.make_funded(all.clone());
-            // The money for an unfunded payment may be lost. A later final payment then passes it.
+            // A payment may be unfunded because its money arrived in a lost cut. Skip it if the
+            // payer has a later payment that is final and funded.
             let is_due = |(assurance, it): &(Assurance, Credit)| {
                 *assurance > Assurance::Certified && self.funds(it)
             };

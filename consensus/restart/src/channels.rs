@@ -8,9 +8,9 @@
 //! - If the sender's newest cuts could not be recovered, the receiver can be ahead instead.
 //! - After a fork, both can have credits that the other lacks.
 //!
-//! The same procedure handles all three cases. A channel's parcels form a hash chain, and each end
-//! of the channel is a point on that chain (a `Channel`). The procedure follows the chain back from
-//! both points until they meet.
+//! The same procedure handles all three cases. A channel's [`Parcel`]s form a hash chain, and each
+//! end of the channel is a point on that chain (a `Channel`). The procedure follows the chain back
+//! from both points until they meet.
 
 use crate::base::{Base, Named, Sources};
 use smt_consensus::routes::Routes;
@@ -59,6 +59,7 @@ impl Parcels<'_> {
     }
 }
 
+/// Returns the credits by which the two ends of each channel differ.
 pub(crate) fn compare(
     shards: &[(Sources<'_>, Base<'_>)],
     exports: &[Named],
@@ -68,7 +69,6 @@ pub(crate) fn compare(
     let parcels = Parcels(all.map(|parcel| (parcel.after().chain, parcel)).collect());
     let mut ends: BTreeMap<(ShardAddress, ShardAddress), [Channel; 2]> = BTreeMap::new();
     for (Sources { shard, .. }, base) in shards {
-        // Each entry has this shard's ends of both channels with `peer`: its outbox and its cursor.
         for pair in base.export.state.opening.channels.0.iter() {
             let [sent, _] = ends.entry((*shard, pair.peer)).or_default();
             *sent = pair.sent;

@@ -42,14 +42,14 @@ pub enum RestartError {
          list them as `headers = [\"HEADER\"]` in the table [restart]"
     )]
     Undecided(String),
-    /// A header that the operators have chosen to continue from is of no proven state, or they have
-    /// chosen two headers for one shard.
+    /// The operators have chosen a header that belongs to no proven state, or two headers for one
+    /// shard.
     #[error(
         "restart.headers names {0}, but it must name a header that the build has offered, and at \
          most one for each shard. Remove it to see them"
     )]
     Header(Digest),
-    /// Both ends of a channel have ended, and the exports lack credits between them.
+    /// Two shards have signed their final headers, and the exports lack credits between them.
     #[error(
         "no export has the last credits from shard {0} to shard {1}. Add the export of another \
          store of shard {0}"

@@ -69,9 +69,9 @@ impl Evidence {
         }
     }
 
-    /// Returns whether the committee has served after the cut of `epoch`, according to the `known`
-    /// committees. An earlier one's payments are all in that cut's state, and its keys may have
-    /// leaked since.
+    /// Returns whether this evidence's committee has served after the cut of `epoch`, according to
+    /// the `known` committees. An earlier committee's payments are all in that cut's state, and its
+    /// keys may have leaked since.
     pub(crate) fn is_after(&self, epoch: Epoch, known: &Succession) -> bool {
         let closed = known.hand_overs().filter(|hand_over| hand_over.header.epoch <= epoch);
         let mut pairs = self.hand_overs.iter().zip(known.hand_overs());

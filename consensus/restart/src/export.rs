@@ -38,8 +38,8 @@ pub struct Export {
     pub node: NodeId,
     /// The state after the newest cut. Its header can have fewer signatures than a quorum.
     pub state: State,
-    /// The newest report that the store's replica has signed. It proves that the store belonged to
-    /// a voting member of the committee, and so holds that member's votes.
+    /// The newest [`Report`] that the store's replica has signed. It proves that the store belonged
+    /// to a voting member of the committee, and so holds that member's votes.
     pub report: Option<Report>,
     /// The headers before the newest cut's, newest first.
     pub earlier: Vec<SnapshotHeader>,
@@ -47,7 +47,7 @@ pub struct Export {
     pub hand_overs: Vec<HandOver>,
     /// The batches that may have payments beyond the cut, each with all votes that are known.
     pub batches: Vec<(Excerpt, Vec<Vote>)>,
-    /// The entries of the log beyond the cut, and beyond that of `fallback`.
+    /// The log entries that follow `state`, and those that follow `fallback`.
     pub entries: Vec<Entry>,
     /// The newest quorum of prepare votes for a log entry.
     pub fixed: Option<LogCertificate>,
@@ -55,7 +55,7 @@ pub struct Export {
     pub parcels: Vec<Parcel>,
     /// The newest headers of other shards.
     pub neighbours: Vec<CertifiedHeader>,
-    /// The store's newest state with a certified header, if the newest cut's header is not one.
+    /// The newest state whose header a quorum has signed, if that is older than `state`.
     pub fallback: Option<State>,
 }
 
@@ -66,7 +66,7 @@ pub struct State {
     pub opening: Opening,
     /// The cut's decision; `None` at epoch 0.
     pub decision: Option<Decision>,
-    /// The peaks of the shard's history.
+    /// The shard's history, in compact form.
     pub history: History,
     /// The accounts and objects.
     pub contents: Contents,
@@ -87,8 +87,8 @@ impl State {
         stored::entries_from(store, term, next).collect()
     }
 
-    /// Undoes the cuts after the store's newest certified header. Returns `None` if there are no
-    /// such cuts, or if they are too many or pruned.
+    /// Returns the state at the store's newest certified header, by undoing the later cuts on a
+    /// copy. Returns `None` if there are no later cuts, or if they are too many or pruned.
     fn fallback(store: &dyn Reader, network: &Network, ledger: &ShardLedger) -> Option<State> {
         let mut epochs = (0..=ledger.epoch().0).rev().take(EARLIER_HEADERS).map(Epoch);
         let certified = epochs.find_map(|at| certified_header(store, network, ledger.shard(), at));

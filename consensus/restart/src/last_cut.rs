@@ -5,9 +5,10 @@
 //!
 //! 1. Choose each shard's [base state](crate::base::Base) among the exports.
 //! 2. Deliver the credits that were in flight between the base states.
-//! 3. Run the fixed log entries that follow each base state.
+//! 3. Run the [fixed](crate::base::Sources::fixed_entries) log entries that follow each base state.
 //! 4. Make the signed and certified payments that are not in the base states. A shard that has
-//!    ended has all that was final in its base state, so it needs neither this step nor step 3.
+//!    [ended](smt_types::SnapshotHeader::is_end) has all that was final in its base state, so it
+//!    skips steps 3 and 4.
 //! 5. Check that the balances add up to the old supply. The operators must settle any
 //!    [discrepancy](crate::settle) by adjusting balances.
 
@@ -153,13 +154,11 @@ impl LastCut {
         }
         cut.make_payments();
         waiting.append(&mut cut.books.brought);
-        // Drop the messages that were already refused and refunded in a lost cut.
         waiting.retain(|credit| credit.is_reply() || !cut.books.reclaim_if_refused(credit));
         // An object may have sent a message or a payment in a lost cut, and the receiver's state
         // may still have it. The sender's state no longer knows that its number is used, so skip
         // that number. Otherwise two credits would have one id, and their replies too.
         let is_of_object = |credit: &&Credit| credit.payer.is_object() && !credit.is_reply();
-        // `uncovered` yields the early credits that this cut has not sent again.
         for message in cut.books.uncovered().filter(is_of_object) {
             let sender = objects.get_mut(&message.payer.shard(genesis.level));
             sender
@@ -242,8 +241,9 @@ impl Cut<'_> {
         }
     }
 
-    /// Proposes a shard's payments that its payers have signed, and that have a quorum's votes, a
-    /// receipt or an archived cut. Lists those in the report that cannot be candidates.
+    /// Proposes the shard's signed payments that have a quorum's votes, a receipt or an archived
+    /// cut. If another payment has used a payment's request id, the report lists it as left out
+    /// instead.
     fn make_candidates(&mut self, sources: &Sources<'_>, base: &Base<'_>, stopped: &Stopped) {
         let mut open = Vec::new();
         for (id, (signed @ SignedPayment { payment, signature }, assurance)) in
@@ -261,7 +261,8 @@ impl Cut<'_> {
             }
         }
 
-        // An uncovered credit can stem from a later attempt only if cuts are lost.
+        // If the shard may have lost cuts, a credit that no payer was debited for can be a later
+        // attempt with the same request id.
         let lost = self
             .books
             .uncovered()
@@ -271,7 +272,7 @@ impl Cut<'_> {
         for (credit, assurance, request) in open {
             let is_replaced = by_signed.contains(&credit.payment)
                 || (assurance == Assurance::Certified && by_credit.contains(&credit.payment));
-            // The side of a fork that goes on may have paid the same id at another seq.
+            // After a fork, the chosen side may have used the same id at another seq.
             if is_replaced || (base.is_forked && stopped.may_have_used(&credit.payer, request)) {
                 self.books.voided.insert(Slot { payer: credit.payer, seq: credit.seq });
                 self.leave_out(&credit, Reason::IdUsed);

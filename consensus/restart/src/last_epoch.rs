@@ -27,8 +27,8 @@ pub struct LastEpoch {
     pub history: History,
     /// The last header, which nobody signs.
     pub header: SnapshotHeader,
-    /// The parts of its state. They commit to all accounts, but to no objects, because those are
-    /// in the start states.
+    /// The parts of its state. They commit to all accounts, but to no objects, because those are in
+    /// the new shards' start states.
     pub parts: StateParts,
     /// The root of the body's transactions.
     pub transactions: TransactionsRoot,
@@ -70,8 +70,8 @@ impl Draft {
         entries.chain(genesis.restart_time_us(header.shard)).fold(header.dense.time_us, u64::max)
     }
 
-    /// Completes the epoch, so that it leads to the final `accounts` of its shard. It
-    /// advances the seqs that its adjustments use up.
+    /// Completes the epoch, so that it leads to the final `accounts` of its shard. An adjustment
+    /// that debits a key also uses up that key's next seq.
     pub(crate) fn finish(
         &self,
         genesis: &Genesis,

@@ -18,7 +18,7 @@ const LISTED_MAX: usize = 20;
 
 pub(crate) struct Discrepancies<'a> {
     genesis: &'a Genesis,
-    /// Each has the missing money, which is negative for a surplus, and a description.
+    /// For each discrepancy, the missing money (negative for a surplus) and a description.
     list: Vec<(i128, String)>,
     /// The debits that would charge the named payers for payments in lost cuts.
     proposal: BTreeMap<Address, i128>,
@@ -59,7 +59,7 @@ impl<'a> Discrepancies<'a> {
             let text = format!("{payee} has received {} from {payer}, {cause}", credit.payment);
             found.list.push((i128::from(credit.amount.0).saturating_neg(), text));
         }
-        // Only a committee beyond its fault bound can sign a state that has any other difference.
+        // Any other difference means that too many members of a committee were faulty.
         let balances = sum(books.accounts.values().map(|position| position.balance));
         let rest = i128::from(supply.0).saturating_sub(balances).saturating_sub(found.missing());
         if rest != 0 {

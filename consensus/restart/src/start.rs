@@ -126,8 +126,8 @@ impl LastCut {
         for (address, account) in std::mem::take(accounts) {
             by_shard.entry(address.shard(old.level)).or_default().insert(address, account);
         }
-        // A shard that died early gets its credits at about the time when the network stopped. The
-        // median keeps one forged time from moving the dates of all shards.
+        // Date the last epochs at about the time when the network stopped, even for a shard that
+        // died earlier. The median keeps one forged time from moving the dates of all shards.
         let mut times = Vec::from_iter(self.drafts.iter().map(|draft| draft.newest_us(old)));
         times.sort_unstable();
         let stopped_us = times.get(times.len() / 2).copied().unwrap_or(0);

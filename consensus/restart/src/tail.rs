@@ -108,8 +108,8 @@ impl Sources<'_> {
         let entries: BTreeMap<Digest, &Entry> =
             signed.map(|entry| (entry.signed.header.digest(), entry)).collect();
 
-        // In a triad (a committee of three), the sequencer's signature is enough to fix an entry. A
-        // larger committee needs a quorum of prepare votes for that entry or a later one.
+        // In a triad, the sequencer's signature is enough to fix an entry. A larger committee needs
+        // a quorum of prepare votes for that entry or a later one.
         let mut fixed: BTreeSet<Digest> =
             entries.keys().copied().filter(|_| committee.liars() == 0).collect();
         let proofs = self.exports.iter().filter_map(|(_, export)| export.fixed.as_ref());

@@ -67,7 +67,7 @@ pub struct Claim {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct TriangleProof {
     /// The triangle that the proof is about. The proof does not cover this field, so a verifier
-    /// must check that the claim's origin is this triangle's root at genesis.
+    /// must check that `claim.origin` is this triangle's root at genesis.
     pub triangle: ShardAddress,
     /// What is proven.
     pub claim: Claim,

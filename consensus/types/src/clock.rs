@@ -196,7 +196,7 @@ pub type Flows<const LEVELS: usize> = [[Flow; 2]; LEVELS];
 /// for `2`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, BorshSerialize)]
 pub struct SierpinskiClock {
-    /// The two entries of each level, starting with level 1. There are at most 9 levels.
+    /// The two entries of each level, starting with level 1.
     pub levels: Vec<[LevelEntry; 2]>,
 }
 

@@ -227,16 +227,16 @@ impl Committee {
 
     /// Returns how many members must make a statement for it to count as true without other proof.
     ///
-    /// That is 2q − n, as many as it takes to fork the shard, and at least two. A smaller number,
-    /// n − q + 1, only shows that data is available.
+    /// That is 2q − n, the number of Byzantine replicas that could fork the shard, but at least
+    /// two. Fewer members, n − q + 1, are enough only to show that data is available.
     #[must_use]
     pub fn witnesses(&self) -> usize {
         self.quorum().saturating_mul(2).saturating_sub(self.size()).max(2)
     }
 
-    /// Returns the most Byzantine replicas with which the committee stays safe, although more than
-    /// [`liars`](Self::liars) can stall it. For a committee of three it is 0, so that one survivor
-    /// is believed.
+    /// Returns the most Byzantine replicas that cannot fork the shard. More than
+    /// [`liars`](Self::liars) can already stall it. For a committee of three it is 0, so a node
+    /// trusts the answer of a single replica.
     #[must_use]
     pub fn liars_max(&self) -> usize {
         if self.liars() == 0 { 0 } else { self.witnesses().saturating_sub(1) }

@@ -25,7 +25,7 @@ pub enum Content {
     /// The [`Memo`] of a payment, which may be a call. Tag 0.
     Memo(Memo),
     /// The reply to a message that has taken effect, with the method's return value. Only the
-    /// registry, a shard's built-in object, sends money with an answer. Tag 1.
+    /// [registry](crate::registry) sends money with an answer. Tag 1.
     Answer(Bounded<u8, MAX_SENT_BYTES>),
     /// The reply to a message that has had no effect. It has a machine-readable kind and a text for
     /// people, both in UTF-8, and returns the message's whole amount. Tag 2.
@@ -36,8 +36,8 @@ pub enum Content {
     /// A change of one balance by a restart of the network. It appears only in a shard's last
     /// epoch, and its payer and its payee are both that account. Tag 4.
     Adjustment {
-        /// Whether the amount is taken. For a key, that uses up the credit's seq, so that no
-        /// statement can leave it out.
+        /// Whether the amount is taken from the account. A debit of a user's account uses up the
+        /// credit's seq, so that omitting it from an account statement leaves a gap.
         is_debit: bool,
     },
 }
@@ -107,7 +107,7 @@ impl Credit {
     }
 
     /// Creates the credit that records how the restart of `network` changes a balance. `seq` is the
-    /// account's next one. Returns `None` for a change of 0, or one beyond all money.
+    /// account's next seq. Returns `None` if the change is 0 or its size exceeds 64 bits.
     #[must_use]
     pub fn of_adjustment(
         network: NetworkId,
@@ -129,7 +129,8 @@ impl Credit {
         Some(if is_debit { amount.saturating_neg() } else { amount })
     }
 
-    /// Returns the slot that this credit uses up, if it is an adjustment that debits a key.
+    /// Returns the slot that this credit uses up, if it is an adjustment that debits a user's
+    /// account.
     #[must_use]
     pub fn used_slot(&self) -> Option<Slot> {
         let is_debit = self.content == Content::Adjustment { is_debit: true };
@@ -209,8 +210,8 @@ impl Credit {
         if is_free { Amount::ZERO } else { fee }
     }
 
-    /// Returns the gas that has been paid for running this message, through its fee or as postage.
-    /// This also limits the run's fuel, even on networks without prices.
+    /// Returns the gas that has been paid for running this message, through its fee or as
+    /// [postage](crate::gas). This also limits the run's fuel, even on networks without prices.
     #[must_use]
     pub fn gas(&self) -> u64 {
         match self.content {

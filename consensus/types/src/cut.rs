@@ -44,7 +44,8 @@ pub struct CutValue {
     /// The dense timestamp from the replica that first proposed this value. It is above the
     /// previous cut's.
     pub dense: DenseTime,
-    /// The last log entry that this cut includes, and the sequencer and term after the cut.
+    /// The last log entry that this cut includes, and the sequencer and its [term](crate::log)
+    /// after the cut.
     pub log: LogHead,
     /// The change of a seat, the rules or the budgets that q of the cut's reports approve, if any.
     /// It takes effect after the next cut.

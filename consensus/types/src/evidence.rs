@@ -64,9 +64,9 @@ pub enum Evidence {
     Headers(Box<[SignedHeader; 2]>),
     /// Two cut votes for different values in one (epoch, view, phase).
     CutVotes(Box<[CutVote; 2]>),
-    /// A report that omits a payment which its signer had promised to report. By signing an applied
-    /// record, a replica promises to list the record's payments in its reports from the record's
-    /// `open_epoch` on, until a cut includes them.
+    /// A report that omits a payment which its signer had promised to report. By signing an
+    /// [applied record](Applied), a replica promises to list the record's payments in its reports
+    /// from the record's `open_epoch` on, until a cut includes them.
     ///
     /// It is correct to omit a payment that an earlier cut has settled. So these records prove
     /// misbehaviour only together with the cut before the report: see [`Evidence::needs_cut`].

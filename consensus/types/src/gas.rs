@@ -25,8 +25,8 @@ pub const FEE_GAS: u64 = 2_000_000;
 pub const CALL_GAS: u64 = 64_000_000;
 
 /// The smallest gas balance that a purchase may result in. An object with this balance can sponsor
-/// at least one call, even for a guest. The minimum also keeps the state from filling with balances
-/// that are worth less than their storage.
+/// at least one call, even for a [guest](Role::Guest). The minimum also keeps the state from
+/// filling with balances that are worth less than their storage.
 pub const LEAST_GAS: u64 = 2 * CALL_GAS;
 
 /// The gas of a message without money, unless its sender declares another amount.
@@ -69,7 +69,8 @@ pub enum Payer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// The caller pays with its own gas, or owns the object that pays. No rate limits this role.
-    /// The owner of a sealed object, whose program can never change, does not get this role.
+    /// The owner of a [sealed](crate::registry::RegistryMethod::Seal) object does not get this
+    /// role.
     Owner,
     /// A *member*: an address that the object's program has named. It has a rate of its own.
     Member,

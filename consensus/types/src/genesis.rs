@@ -18,8 +18,8 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 
-/// The first bytes of a genesis file. The file's digest leaves them out, so a later version needs a
-/// hash domain of its own.
+/// The first bytes of a genesis file. The file's digest does not cover them, so a later version of
+/// the format needs a hash domain of its own.
 const LABEL: Label = Label { mark: *b"gens", version: 1 };
 
 /// The maximum depth of the shard hierarchy, which gives 3^9 = 19,683 shards.
@@ -78,8 +78,8 @@ impl VerifyingKeys {
 /// `groth16_verify` accepts.
 pub const POOL_KEY_BYTES: usize = 576;
 
-/// The parameters of the network's only shielded pool. The pool's address is derived from them
-/// (`docs/internals/pool.md`).
+/// The parameters of the network's only *shielded pool*, the object that carries out private
+/// payments. The pool's address is derived from them (`docs/internals/pool.md`).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct NamedPool {
     /// The hash of the pool's program.
@@ -531,8 +531,9 @@ impl Genesis {
         self.predecessor.as_ref()?.starts.get(usize::try_from(shard.index()).ok()?).copied()
     }
 
-    /// Returns the network on which the shielded pool was founded: an ancestor if the pool was
-    /// taken over, and otherwise this network, whose genesis hash is `hash`.
+    /// Returns the network on which the [shielded pool](NamedPool) was created. That is an
+    /// [`Ancestor`] if a restart has taken the pool over, and otherwise this network. `hash` must
+    /// be this network's genesis hash.
     #[must_use]
     pub fn pool_origin(&self, hash: Digest) -> PoolOrigin {
         self.predecessor.as_ref().and_then(|old| old.pool).unwrap_or(PoolOrigin {
@@ -580,8 +581,8 @@ impl Genesis {
     }
 }
 
-/// A fee account must not be an object, because the object's program would never be told of the
-/// fees that it receives.
+/// Returns whether `address` can be the fee account of `shard`. An object cannot, because its
+/// program would never be told of the fees that it receives.
 fn can_collect(shard: ShardAddress, address: &Address) -> bool {
     shard.contains(address) && !address.is_object()
 }

@@ -51,7 +51,8 @@ pub struct SnapshotHeader {
     /// ([`Committee::element`]).
     pub committee: Field,
     /// The committee that signs the next header. If it differs from `committee`, this header is its
-    /// committee's last, and is called *closing*. It is 0 if the shard has ended.
+    /// committee's last, and is called *closing*. The field is 0 if the shard has
+    /// [ended](SnapshotHeader::is_end).
     pub next: Field,
     /// The version of the rules under which this state is read and the next cut is made.
     pub rules: Rules,

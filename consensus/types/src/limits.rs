@@ -41,7 +41,7 @@ pub struct Limits {
 /// What a public network charges.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Prices {
-    /// The fee of each payment. It is also the price of [`FEE_GAS`](crate::gas::FEE_GAS).
+    /// The fee of each payment. It is also the price of [`FEE_GAS`](crate::gas::FEE_GAS) gas.
     pub fee: Amount,
     /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of
     /// `units_max` that is in use.

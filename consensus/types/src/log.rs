@@ -69,7 +69,8 @@ pub struct LogHead {
     /// The replica that puts operations in order.
     pub sequencer: ReplicaIndex,
     /// How recently each seat has been the sequencer. It is set to 255 when the seat's term ends,
-    /// and falls by one with each later term, down to 0. The lowest is next in line.
+    /// and falls by one with each later term, down to 0. The next sequencer is the reporting
+    /// replica with the lowest value.
     pub recency: [u8; MAX_REPLICAS],
 }
 
@@ -123,7 +124,7 @@ pub enum Item {
 }
 
 impl Item {
-    /// Returns the signed operation, if this item is one.
+    /// Returns the signed operation of an [`Item::Operation`].
     #[must_use]
     pub fn signed(&self) -> Option<&SignedOperation> {
         match self {

@@ -73,7 +73,7 @@ pub enum VoteRefusal {
     SeqPassed(Seq),
     /// The payer's balance at the voter does not cover the payment yet.
     Unfunded,
-    /// The voter has locked the [slot](crate::Slot) for this other payment.
+    /// The voter has already accepted this other payment for the [slot](crate::Slot).
     Locked(Box<SignedPayment>),
     /// The voter already holds a certificate for this payment, and sends it after the vote.
     Certified,
@@ -83,7 +83,8 @@ pub enum VoteRefusal {
     /// The batch header's timestamp is too far ahead. The voter accepts none of the payments, and
     /// does not advance its clock to that timestamp.
     Clock,
-    /// The payment's request id is used, or older than the ids that the voter remembers.
+    /// The payment's request id has already been used, or is older than the ids that the voter
+    /// remembers.
     SpentId,
 }
 
@@ -123,14 +124,14 @@ pub enum Ask {
         /// The first number wanted.
         first: u64,
     },
-    /// Asks the shard `by` whether it has consumed the credits that the asker's shard `of` has sent
-    /// to it. The asker sends this request while credits remain unacknowledged. Answer: the newest
+    /// Asks the shard `by` whether it has consumed the credits that the asker's shard has sent to
+    /// it. The asker sends this request while credits remain unacknowledged. Answer: the newest
     /// `Header` of `by` that changed a channel between the two shards. If `by` has not consumed the
     /// credits, it also requests them with an `Ask::Credits`.
     Consumed {
         /// The shard that was paid.
         by: ShardAddress,
-        /// The shard that paid.
+        /// The shard that paid, which is the asker's.
         of: ShardAddress,
         /// The number of credits that `of` has sent to `by`.
         sent: u64,
@@ -139,9 +140,9 @@ pub enum Ask {
     /// committee. They show the asker whether its store has lost anything that it signed. Answer:
     /// `Records`, from a member of that committee.
     Records,
-    /// Requests log entries. The fields are the sequencer's term and the first position wanted.
-    /// Answer: a bounded number of `Entry` messages, and the newest quorums of votes as
-    /// `LogCertificate`s.
+    /// Requests log entries. The fields are the sequencer's [term](crate::log) and the first
+    /// position wanted. Answer: a bounded number of `Entry` messages, and the newest quorums of
+    /// votes as `LogCertificate`s.
     Log(Epoch, u64),
     /// Requests the hand-overs that the asker lacks. The list tells what the asker already knows:
     /// for each shard, the epoch in which its newest known committee began. For a shard that is not
@@ -156,7 +157,8 @@ pub enum Ask {
     Time(u64),
     /// Requests these payments of the batch with this header digest, for a cut. Answer: `Excerpt`.
     Excerpt(Digest, crate::Bitmap),
-    /// Requests the applied records of the batch with this header digest. Answer: `Applied`.
+    /// Requests the [applied records](Applied) of the batch with this header digest. Answer:
+    /// `Applied`.
     Applied(Digest),
 }
 
@@ -273,13 +275,13 @@ pub enum Message {
     Time(Time),
     /// Answer to [`Ask::Chain`].
     Chain(Box<ChainPart>),
-    /// Answer to [`Ask::Excerpt`], with the votes that certify the payments. The payments of a
-    /// decided cut need none.
+    /// Answer to [`Ask::Excerpt`], with the certificate for its payments. The payments of a decided
+    /// cut need no certificate.
     Excerpt(Box<crate::Excerpt>, Option<Box<Certificate>>),
     /// A complaint about the sequencer, a ping, or its answer.
     Standing(Standing),
     /// How far the sender's cuts have consumed the credits of the receiver's shard. It is unsigned
-    /// and has no answer, and counts only from the receiver's partner.
+    /// and has no answer. The receiver ignores it unless the sender has the same seat number.
     Cursor(Channel),
 }
 

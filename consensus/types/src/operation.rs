@@ -21,8 +21,8 @@ pub const MAX_ARGUMENT_BYTES: usize = 64 << 10;
 pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 1 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
 
 /// How far in the future an operation's expiry may be when the operation runs, in microseconds. A
-/// shard remembers each lane's next seq so that no operation runs twice, and this limit bounds how
-/// long it has to do so.
+/// shard remembers the next seq of each [lane](LaneId) so that no operation runs twice, and this
+/// limit bounds how long it has to do so.
 pub const LIFETIME_US: u64 = 600_000_000;
 
 /// The lifetime that clients give an operation without a request id, from signing to expiry, in
@@ -53,9 +53,8 @@ impl fmt::Display for OperationId {
 /// Identifies a *lane*: one sequence of a caller's operations at an object. The operations of a
 /// lane run in the order of their seqs, and lanes do not wait for each other.
 ///
-/// The payer of gas is included because it decides where an operation queues. It does not affect
-/// the seqs: a lane and its [twin](LaneId::twin) have them in common, so that a call cannot run
-/// once for each payer.
+/// The payer of gas is included because it decides where an operation queues. A lane and its
+/// [twin](LaneId::twin) still share their seqs, so that a call cannot run once for each payer.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
@@ -227,8 +226,8 @@ pub struct Outputs {
     pub log: String,
     /// The payments, messages and replies that the operation has sent, in order.
     pub sent: Vec<Credit>,
-    /// The replies for which the operation has named a method, each as the object that will get it,
-    /// the number of that object's message, and the gas that has been declared for the reply.
+    /// The replies that the operation has registered a method for. Each entry has the object that
+    /// awaits the reply, the number of its message, and the gas declared for the reply.
     pub awaited: Vec<(Address, Seq, u64)>,
     /// The call that ran, if it came from the object's queue instead of a signed operation.
     pub due: Option<DueCall>,

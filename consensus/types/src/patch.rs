@@ -39,7 +39,7 @@ pub struct Frame<'a> {
     pub has_more: bool,
     /// Id of the subscription.
     pub subscription: u64,
-    /// The answer reflects all operations up to this ordinal.
+    /// The answer reflects all operations up to this [ordinal](crate::log::ordinal).
     pub ordinal: u64,
     /// The patch to apply to the subscription's previous answer. The first frame's patch applies to
     /// an empty answer.

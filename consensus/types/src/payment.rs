@@ -96,8 +96,9 @@ impl fmt::Display for PaymentId {
 
 /// A *slot*: one sequence number (seq) of one payer. At most one payment is ever kept per slot.
 ///
-/// A cut *settles* a slot either by applying a payment or by making the slot void. A slot is
-/// *contested* if its payer has signed two payments for it.
+/// A cut *settles* a slot either by applying a payment or by making the slot
+/// [void](crate::CutValue::voids). A slot is *contested* if its payer has signed two payments for
+/// it.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
@@ -130,8 +131,8 @@ pub struct Payment {
     pub amount: Amount,
     /// Arbitrary data for the payee, or a method call.
     pub memo: Memo,
-    /// The request that this payment is an attempt of. Cuts keep at most one of a payer's payments
-    /// with this id, unless it is nil.
+    /// The request id, which all attempts to make this payment share. Cuts keep at most one of a
+    /// payer's payments with this id, unless it is nil.
     pub request: RequestId,
 }
 
@@ -140,12 +141,12 @@ pub struct Payment {
 pub enum Intent {
     /// It pays an amount to somebody else.
     Pay,
-    /// It is a *cancellation*: a payment of 0 to oneself without a memo. It uses up its id, so its
-    /// receipt proves that no other payment with that id has happened, or ever will.
+    /// It is a *cancellation*: a payment of 0 to oneself without a memo. It uses up its request id,
+    /// so its receipt proves that no other payment with that id has happened, or ever will.
     Cancel,
     /// It is a *revocation*: a payment of 0 to oneself with the memo `revoke`. Replicas accept it
-    /// once, even if its id is used or too old. So its receipt proves only that no later payment
-    /// will have that id.
+    /// once, even if its request id is used or too old. So its receipt proves only that no later
+    /// payment will have that id.
     Revoke,
 }
 
@@ -238,7 +239,8 @@ impl Payment {
         }
     }
 
-    /// Returns the id that this payment uses up. That is its request id, unless it is a revocation.
+    /// Returns the request id that this payment uses up. A revocation uses up the
+    /// [revoked](RequestId::revoked) form of its id.
     #[must_use]
     pub fn used_id(&self) -> RequestId {
         if self.intent() == Intent::Revoke { self.request.revoked() } else { self.request }

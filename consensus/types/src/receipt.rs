@@ -25,7 +25,8 @@ const LABEL: Label = Label { mark: *b"rcpt", version: 1 };
 /// The maximum size of a receipt, in bytes.
 pub const MAX_RECEIPT_BYTES: usize = 8 * 1024 + MAX_HAND_OVERS * MAX_HAND_OVER_BYTES;
 
-/// One replica's applied record, without the fields that follow from the batch header.
+/// One replica's [applied record](crate::vote::Applied), without the fields that follow from the
+/// batch header.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct AppliedPart {
     /// The signer.
@@ -50,8 +51,8 @@ pub struct Receipt {
     /// The applied records of exactly one quorum.
     pub applied: Bounded<AppliedPart, MAX_REPLICAS>,
     /// The hand-overs from genesis to the committee that signed the receipt. If that committee is
-    /// known to have closed since, the list also has the hand-over that closed it. So the signers
-    /// are always one of the last two committees.
+    /// known to have [closed](crate::seat) since, the list also has the hand-over that closed it.
+    /// So the signers are one of the last two committees that the list leads to.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 

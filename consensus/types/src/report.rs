@@ -1,6 +1,6 @@
 //! Reports, from which a proposer forms an epoch's cut.
 //!
-//! The cut is the union of a quorum of them.
+//! The cut is the union of a quorum of reports.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::MAX_REPLICAS;
@@ -17,19 +17,19 @@ use borsh::{BorshDeserialize, BorshSerialize};
 pub use crate::limits::MAX_SOURCES;
 
 /// The maximum number of batches in a report. This always suffices, because a replica applies
-/// payments only from the batches in its window, and the window never holds more batches than this.
+/// payments only from the batches that it holds in memory, and it never holds more.
 pub const MAX_REPORT_BATCHES: usize = 2048;
 
 /// The maximum number of batches in a cut. It allows for reports that have no batch in common,
 /// which is possible because a Byzantine gateway can send different batches to each replica.
 pub const MAX_CUT_BATCHES: usize = MAX_REPLICAS * MAX_REPORT_BATCHES;
 
-/// The maximum number of contested slots in a report. Further slots wait for the next epoch. A
-/// report must also fit into `Report::bytes_max`, which can be the tighter limit in a large
-/// committee.
+/// The maximum number of [contested](Slot) slots in a report. Further slots wait for the next
+/// epoch. A report must also fit into `Report::bytes_max`, which can be the tighter limit in a
+/// large committee.
 pub const MAX_CONTESTED: usize = 1024;
 
-/// Bytes that a contested slot takes in a report, together with its run.
+/// Bytes that a contested slot takes in a report, together with its [run](Report::runs).
 pub const CONTESTED_BYTES: usize = 82;
 
 /// A selection of the payments of one batch. Lists of these are sorted by (gateway, number,
@@ -98,8 +98,9 @@ pub struct Report {
     pub bits: Bounded<BatchBits, MAX_REPORT_BATCHES>,
     /// Slots for which the reporter knows two payments, ascending.
     pub contested: Bounded<Slot, MAX_CONTESTED>,
-    /// The contested slots behind which the reporter holds locks, ascending. Each comes with its
-    /// *run*: the number of the payer's following seqs that are locked.
+    /// The contested slots after which the reporter has accepted further payments of the same
+    /// payer, ascending. Each comes with its *run*, the number of those following seqs. A cut that
+    /// voids the slot also voids its run.
     pub runs: Bounded<(Slot, u16), MAX_CONTESTED>,
     /// Credits that the reporter has verified and stored, and that the cut could consume. Ascending
     /// by source.
@@ -182,7 +183,7 @@ impl Report {
         self.contested.binary_search(slot).is_ok()
     }
 
-    /// Returns the run that this report states for `slot`.
+    /// Returns the [run](Report::runs) that this report states for `slot`, or 0.
     #[must_use]
     pub fn run_behind(&self, slot: &Slot) -> u16 {
         let found = self.runs.binary_search_by_key(slot, |(slot, _)| *slot).ok();

@@ -1,8 +1,8 @@
 //! Request ids, which make it harmless to sign a payment or a call twice.
 //!
-//! Replicas remember the ids that payers have used. An id begins with its time, so a replica can
-//! forget old ids safely: it then refuses all ids of that time. The idea is from Liskov, Shrira and
-//! Wroclawski, "Efficient at-most-once messages based on synchronized clocks" (1991).
+//! Replicas remember the ids that payers have used. An id begins with a timestamp, so a replica can
+//! safely forget old ids: it then refuses all ids that are as old. The idea is from Liskov, Shrira
+//! and Wroclawski, "Efficient at-most-once messages based on synchronized clocks" (1991).
 
 use crate::hash::{self, Domain};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -16,19 +16,19 @@ pub const REQUEST_CALL_US: u64 = 300_000_000;
 /// it is signed. It is a UUID of version 7 (RFC 9562), whose first six bytes are milliseconds since
 /// 1970, big endian. So ids sort by their time.
 ///
-/// Do not confuse it with a [`PaymentId`](crate::PaymentId), the hash of one signed attempt.
+/// Do not confuse it with a [`PaymentId`](crate::PaymentId), the hash of one attempt.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
 pub struct RequestId(pub [u8; 16]);
 
-/// A text or 16 bytes are not a [`RequestId`].
+/// The error for a text or 16 bytes that are not a [`RequestId`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a request id is a UUID of version 7, such as 01a2f3c4-5d6e-7f80-9a1b-2c3d4e5f6071")]
 pub struct BadRequestId;
 
 impl RequestId {
-    /// The id of a payment that has none. Replicas neither check nor store it.
+    /// The placeholder for a payment without a request id. Replicas neither check nor store it.
     pub const NIL: RequestId = RequestId([0; 16]);
 
     /// Makes an id from a time in microseconds since 1970, which is rounded down to a millisecond,
@@ -47,8 +47,8 @@ impl RequestId {
         *self == RequestId::NIL
     }
 
-    /// Returns whether the id has the version and variant of a UUIDv7. The first bytes of another
-    /// kind of UUID are no time, so replicas could not tell when to forget it.
+    /// Returns whether the id has the version and variant of a UUIDv7. Other kinds of UUID do not
+    /// begin with a timestamp, so replicas could not tell when to forget them.
     #[must_use]
     pub fn is_version_7(&self) -> bool {
         let [_, _, _, _, _, _, version, _, variant, ..] = self.0;
@@ -62,8 +62,9 @@ impl RequestId {
         u64::from_be_bytes([0, 0, t0, t1, t2, t3, t4, t5]).saturating_mul(1_000)
     }
 
-    /// Returns the id that this id's revocation uses up: the same, with the first bit of its time
-    /// set. That dates it after the year 6000, so replicas never forget it and it is never too old.
+    /// Returns the id that a [revocation](crate::payment::Intent::Revoke) of this id uses up: the
+    /// same id with the first bit of its time set. That dates it after the year 6000, so replicas
+    /// never forget it and it is never too old.
     #[must_use]
     pub fn revoked(mut self) -> RequestId {
         if !self.is_nil() {
@@ -72,8 +73,8 @@ impl RequestId {
         self
     }
 
-    /// Returns the lane of a call with this id: the first 8 bytes of the id's hash, little endian.
-    /// The call has seq 0 there, and a lane runs each seq only once.
+    /// Returns the [lane](crate::LaneId) of a call with this id: the first 8 bytes of the id's
+    /// hash, little endian. The call has seq 0 there, and a lane runs each seq only once.
     #[must_use]
     pub fn lane(&self) -> u64 {
         let [a, b, c, d, e, f, g, h, ..] = hash::hash(Domain::RequestLane, &self.0).0;

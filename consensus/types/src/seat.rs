@@ -1,8 +1,8 @@
 //! Changes of a shard's committee, rules and budgets, and the records that let anybody follow the
 //! committees from genesis on.
 //!
-//! A seat's keys can be replaced, but the number of seats is fixed. Replacing them *closes* the
-//! committee and begins a new one.
+//! A seat's keys can be replaced, but the number of seats is fixed. Replacing a seat's keys
+//! *closes* the committee and begins a new one.
 
 use crate::codec::Bounded;
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
@@ -38,7 +38,7 @@ pub struct SeatChange {
 pub enum Reconfiguration {
     /// The keys of a seat.
     Seat(Box<SeatChange>),
-    /// The rules of the ledger. Their number only rises.
+    /// The rules of the ledger. The new version must be higher than the current one.
     Rules(Rules),
     /// The budgets for objects.
     Budgets(Budgets),

@@ -123,7 +123,8 @@ pub struct CachedChecker {
 const COMMITTEE_KEYS: usize = 1024;
 
 /// The decompressed ed25519 keys, which take 14 MB. That is room for the payers of a few seconds of
-/// full load. A key's point is the same for everybody, so all replicas of a process share it.
+/// full load. Decompressing a key always gives the same point, so all replicas of a process share
+/// this cache.
 static KEYS: LazyLock<KeyCache> = LazyLock::new(|| KeyCache::new(65_536));
 
 impl Default for CachedChecker {

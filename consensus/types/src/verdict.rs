@@ -1,7 +1,8 @@
 //! Verdicts, which prove what became of a call that has a [request id](crate::RequestId).
 //!
-//! Such a call is seq 0 of its own lane, and has an expiry that follows from its id. So a verdict
-//! is about the lane and the expiry, and covers every attempt with that id, whatever its arguments.
+//! Such a call is seq 0 of its own [lane](crate::LaneId), and has an expiry that follows from its
+//! id. So a verdict is about the lane and the expiry, and covers every attempt with that id,
+//! whatever its arguments.
 //!
 //! Byte layout (all integers little endian): `vrdt` · version u8 · finding · count u32 and that
 //! many {replica u8, signature 64 B} · count u32 and that many hand-overs. A finding is: network
@@ -48,7 +49,7 @@ impl CallId {
     }
 }
 
-/// The attempt of a call that has run.
+/// The one attempt of a call that was executed.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RanCall {
     /// The operation's number in the log.

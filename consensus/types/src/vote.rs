@@ -84,8 +84,8 @@ pub const MAX_VOTES: usize = MAX_REPLICAS / 3 * MAX_BATCH_PAYMENTS as usize;
 /// A set of votes for one batch, in ascending order of voter.
 ///
 /// A Byzantine voter may have several votes here, each of which accepts a payment that its earlier
-/// ones do not. It counts once for every payment that any of them accepts. So two certificates can
-/// always be merged into one that proves as much as both.
+/// ones do not. That voter counts once for each payment that any of its votes accepts. So two
+/// certificates can always be merged into one that proves as much as both.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Certificate {
     /// Digest of the committee.
@@ -114,7 +114,8 @@ impl Certificate {
         }
     }
 
-    /// Adds a vote on this batch, unless its voter's other votes accept all that it accepts.
+    /// Adds a vote on this batch, unless the same voter's earlier votes already accept all its
+    /// payments.
     pub fn add(&mut self, part: VotePart) {
         let earlier =
             self.by_voter().find(|votes| votes.iter().any(|vote| vote.replica == part.replica));
@@ -131,7 +132,8 @@ impl Certificate {
         other.votes.iter().for_each(|part| self.add(part.clone()));
     }
 
-    /// Drops the votes that add nothing to their voter's earlier ones among the payments `bits`.
+    /// Keeps only the votes that accept one of the payments `bits` which their voter's earlier
+    /// votes do not.
     pub fn reduce_to(&mut self, bits: &Bitmap) {
         let mut needed = Vec::new();
         for votes in self.by_voter() {

@@ -213,7 +213,8 @@ impl Driver {
         self.notify(SwarmEvent::Request { from, body, reply });
     }
 
-    /// `subnet` is the sender's IP address, or its /48 prefix with IPv6.
+    /// Passes a non-member's request to the application. `subnet` is the sender's IP address, or
+    /// its /48 prefix with IPv6.
     ///
     /// The request is refused if the non-members' portion of the inbox is full. It is also refused
     /// without a `permit`, which means that its sender has too many requests in progress.

@@ -58,6 +58,7 @@ fn decode(bytes: &[u8; HELLO_BYTES]) -> (NetworkTag, [u8; NONCE_BYTES]) {
     (tag, part(bytes, 38))
 }
 
+/// Exchanges hellos and proofs with `peer`, and returns its role and the common wire version.
 pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     io: &mut T,
     ours: &NetworkTag,

@@ -62,7 +62,7 @@ struct OtherPeer {
     connection: ConnectionId,
     peer: PeerId,
     from: Option<IpAddr>,
-    /// The lowest number that no other such connection had when this one arrived.
+    /// The lowest number that no other non-member's connection had when this connection arrived.
     place: usize,
 }
 
@@ -78,8 +78,9 @@ enum Requester {
 /// Enforces the limit of `max` connections. If it is exceeded, this removes and returns a
 /// connection of the most crowded network, which the caller must close.
 ///
-/// Among equals, it takes the oldest connection of the newer half. So the earliest peers cannot
-/// lock everybody else out, and a stream of newcomers cannot displace all who were there before.
+/// Among equally crowded networks, it takes the oldest connection in the newer half of `others`. So
+/// the earliest peers cannot lock everybody else out, and a stream of newcomers cannot displace all
+/// who were there before.
 fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
     if others.len() <= max {
         return None;
@@ -135,7 +136,8 @@ impl<B> MembersOnly<B> {
             }
         };
         let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
-        // Each permit holds a reference to its semaphore.
+        // Forget the parties without requests in progress. Each permit holds a reference to its
+        // semaphore.
         requests.retain(|_, permits| Arc::strong_count(permits) > 1);
         let max = self.shared.limits.other_requests_max;
         let permits = requests.entry(requester).or_insert_with(|| Arc::new(Semaphore::new(max)));

@@ -28,7 +28,8 @@ const RESERVED_EACH: usize = 4;
 
 struct Entry {
     ip: Option<IpAddr>,
-    /// Dropping this sender ends the handshake. It is closed once the handshake is over.
+    /// Dropping this sender ends the handshake. The sender reports that it is closed once the
+    /// handshake is over.
     keep: oneshot::Sender<Infallible>,
 }
 
@@ -52,7 +53,8 @@ impl Pending {
     /// handshake counts towards the limits until the returned receiver is dropped. If the receiver
     /// completes, the handshake has been displaced, and the caller must end it.
     ///
-    /// Returns `None` if it would only displace another handshake from the same address.
+    /// Returns `None`, which refuses the handshake, if it would only displace another from the same
+    /// address.
     fn enter(
         &mut self,
         ip: Option<IpAddr>,

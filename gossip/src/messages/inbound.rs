@@ -94,8 +94,7 @@ async fn receive_one(
 /// Reads a body of `length` bytes. If `is_kept` is false, each chunk overwrites the previous chunk,
 /// and the caller must ignore the result.
 ///
-/// The buffer grows only as bytes arrive. The time limit applies to each chunk, so that a large
-/// message can cross a slow link.
+/// The time limit applies to each chunk, so that a large message can cross a slow link.
 async fn read_body(
     stream: &mut (impl AsyncRead + Unpin),
     length: usize,

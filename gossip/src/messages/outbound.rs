@@ -1,7 +1,5 @@
 //! Sends one-way messages to a peer, by moving them from its [`Outbox`] to a stream that we have
 //! opened.
-//!
-//! Dropping old messages is safe, because the protocol above retransmits what it still needs.
 
 use std::{convert::Infallible, future::poll_fn, io, time::Instant};
 

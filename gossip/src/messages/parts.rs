@@ -60,8 +60,8 @@ pub(crate) struct Parts {
 impl Parts {
     /// Reserves memory for a message of `length` bytes, or fails if there is none.
     ///
-    /// A faulty peer can occupy the shared budget with bodies that it never finishes. A sender
-    /// then uses its own budget, which is enough because its messages are read one at a time.
+    /// A faulty peer can occupy the shared budget with bodies that it never finishes. A sender then
+    /// falls back on its own budget, which is enough because its messages are read one at a time.
     pub(super) fn budget(&self, from: PeerId, length: usize) -> io::Result<Budget> {
         self.reading.budget(length).or_else(|error| {
             let number = self.admission.sender_number(from).ok_or(error)?;

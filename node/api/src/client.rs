@@ -68,7 +68,8 @@ impl ClientError {
     }
 
     /// Returns whether the same call may succeed later. A call that got no answer is retryable,
-    /// because submitting the same bytes again is always safe.
+    /// because a signed payment or operation takes effect at most once. But do not repeat an
+    /// unanswered `smt_faucet`, which makes a new payment each time.
     #[must_use]
     pub fn retryable(&self) -> bool {
         match self {

@@ -76,7 +76,7 @@ pub(crate) fn tidy(mut schema: Value) -> Value {
     schema
 }
 
-/// An optional field without a value is left out, so its schema must not allow null.
+/// Removes null from the schema of an optional field, because a field without a value is left out.
 fn forbid_null(field: &mut Map<String, Value>) {
     // The derived schema of `Option<T>` has either `"anyOf": [T, null]` or `"type": [T, "null"]`.
     // In both cases, keep only `T`.

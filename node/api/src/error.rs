@@ -318,7 +318,8 @@ struct Wire {
 struct WireData {
     kind: String,
     retryable: bool,
-    /// It follows from the kind, so a node does not pass on what a replica claims here.
+    /// Whether the error is final. Decoding ignores this field and derives it from the kind, so a
+    /// node never passes on a replica's false claim.
     #[serde(default, rename = "final")]
     is_final: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]

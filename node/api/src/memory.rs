@@ -5,8 +5,8 @@
 //! The memory is divided into three tiers, which a request uses in this order:
 //!
 //! 1. One quarter is divided equally among the connections. Each connection's amount is its
-//!    *guarantee*. Where there are no connections, this quarter is a last reserve for networks that
-//!    hold at most a quarter of a part.
+//!    *guarantee*. If connections get no guarantee, this quarter is instead a *last reserve* for
+//!    networks that hold very little memory.
 //! 2. One quarter is divided into up to 256 *parts*, one per client address.
 //! 3. The remaining half is *common*. One address may use a quarter of the common memory that is
 //!    free at that moment. With IPv6, all addresses in a /56 together may use a third of it, and

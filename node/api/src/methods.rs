@@ -55,7 +55,8 @@ pub enum Forwarding {
 }
 
 /// A node counts as behind if its newest cut is older than both this many epochs and
-/// `CUT_AGE_SECONDS`. The margin allows for a view change, which takes a few epochs.
+/// `CUT_AGE_SECONDS`. The margin allows for replacing a cut's failed proposer, which takes a few
+/// epochs.
 pub const CUT_AGE_EPOCHS: u64 = 5;
 
 /// The age in seconds that a node's newest cut must also exceed for the node to count as behind.
@@ -645,9 +646,9 @@ pub fn find(name: &str) -> Option<&'static MethodSpec> {
 }
 
 impl MethodSpec {
-    /// Converts the JSON text of positional parameters to that of named ones, so that pricing and
-    /// decoding know only one form. `null` leaves a parameter out. Any text but an array is
-    /// returned as it is.
+    /// Converts positional parameters (a JSON array) to named ones (a JSON object), so that
+    /// [`cost_of`](Self::cost_of) and the decoders need to handle only named ones. A `null` in the
+    /// array leaves its parameter out. Any text but an array is returned as it is.
     ///
     /// # Errors
     /// `invalid_params` for too many values or an overlong text.

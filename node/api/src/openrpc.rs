@@ -46,7 +46,7 @@ pub fn text() -> &'static str {
     TEXT.get_or_init(|| for_generators(document()).to_string())
 }
 
-/// Adapts the document so that OpenRPC's generator makes a client of it that compiles and works.
+/// Adapts the document so that OpenRPC's generator turns it into a client that compiles and works.
 fn for_generators(mut document: Value) -> Value {
     /// Removes formats such as `uint32`, which the client's validator refuses, and renames the
     /// parameter whose name JavaScript reserves.

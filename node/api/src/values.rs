@@ -80,7 +80,7 @@ pub fn arguments(
 
 fn parse(of: &Type, text: &str) -> Result<Value, String> {
     match of {
-        // These are taken literally. A float stays text, because `Infinity` and `NaN` are not JSON.
+        // A float stays text, because `Infinity` and `NaN` are not JSON.
         Type::Plain(Plain::String | Plain::Char | Plain::Address | Plain::F32 | Plain::F64) => {
             Ok(text.into())
         }

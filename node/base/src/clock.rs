@@ -1,11 +1,11 @@
 //! The wall clock that all replicas of a process use. It follows the system clock, but never goes
 //! backwards while a replica runs.
 //!
-//! A replica's timers and stamps assume that time never goes back, but the system clock can be set
-//! back. To follow such a step at once, the process has to stop each replica and rebuild it from
-//! its store, which interrupts clients. That would be too disruptive for the small steps that NTP,
-//! leap seconds and virtual machines cause. So after a small step, this clock slows down until the
-//! system clock has caught up.
+//! A replica's timers and timestamps assume that time never goes back, but the system clock can be
+//! set back. To follow such a step at once, the process has to stop each replica and rebuild it
+//! from its store, which interrupts clients. That would be too disruptive for the small steps that
+//! NTP, leap seconds and virtual machines cause. So after a small step, this clock slows down until
+//! the system clock has caught up.
 //!
 //! | the system clock | this clock |
 //! | --- | --- |

@@ -30,6 +30,7 @@ fn without_secrets(mut error: clap::Error) -> clap::Error {
     error
 }
 
+/// Treats empty environment variables as unset, and hides the values of the others in the help.
 fn with_rules_for_variables(command: Command) -> Command {
     let adjust = |arg: Arg| match arg.get_env().and_then(std::env::var_os) {
         Some(value) if value.is_empty() => arg.env(None::<&str>),

@@ -388,6 +388,8 @@ fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
     Ok(())
 }
 
+/// Returns a layer for each variable that names a `known` setting, and the names of the ignored
+/// variables.
 fn read_variables(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
     known: &BTreeMap<String, serde_json::Value>,

@@ -75,7 +75,7 @@ pub fn check_owner(dir: &Path) -> io::Result<()> {
     }
 }
 
-/// Writes a new file. After `Ok` it survives a power cut.
+/// Writes a new file.
 ///
 /// # Errors
 /// [`ErrorKind::AlreadyExists`] if the name exists; otherwise an error of the file system.
@@ -100,7 +100,7 @@ pub fn create_unsynced(path: &Path, bytes: &[u8]) -> io::Result<()> {
     OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?.write_all(bytes)
 }
 
-/// Writes a file or replaces an existing one. After `Ok` it survives a power cut.
+/// Writes a file or replaces an existing one.
 ///
 /// # Errors
 /// An error of the file system. The old file is then unchanged, unless only the final sync of the

@@ -96,8 +96,8 @@ fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
     } else {
         "libp2p_gossipsub=error,libp2p_request_response=error,libp2p_yamux=error,yamux=off,"
     };
-    // These log whole requests, with an endpoint's password or the admin token. They come last, so
-    // that no filter turns them on.
+    // These modules log whole requests, with an endpoint's password or the admin token. They come
+    // last, so that no filter turns them on.
     let secret = "tungstenite::handshake::client=off,ureq_proto::util=off";
     EnvFilter::try_new(format!("{quiet}{},{secret}", with_node_crates(filter)))
 }

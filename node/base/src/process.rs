@@ -116,8 +116,7 @@ pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
 /// was closed). A signal that arrives before `next` is called is not lost.
 ///
 /// Log rotation tools send SIGHUP, SIGUSR1 or SIGUSR2 to make a service reopen its log file. A node
-/// has no log file, so it always ignores SIGUSR1 and SIGUSR2. With `of_service`, it also ignores
-/// SIGHUP unless it has lost its terminal.
+/// has no log file, so it always ignores SIGUSR1 and SIGUSR2.
 pub struct Interrupts {
     interrupt: Signal,
     terminate: Signal,

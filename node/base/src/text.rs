@@ -1,5 +1,4 @@
-//! Parses text that people type, paste or edit. It ignores what editors and other tools commonly
-//! add: a byte order mark at the start of a file, and `0x` before hex digits.
+//! Parses text that people type, paste or edit.
 
 /// The reason why a file cannot be decoded as UTF-8 text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

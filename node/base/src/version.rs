@@ -66,8 +66,7 @@ pub fn check_json(path: &Path, bytes: &[u8], known: u32) -> Result<(), Unsupport
     check(path, serde_json::from_slice(bytes).ok(), known)
 }
 
-/// Fails if the file's version differs from `known`. Succeeds if the version could not be read
-/// (`found` is `None`), because the file's parser reports that problem.
+/// Fails if the version `found` could be read and differs from `known`.
 fn check(path: &Path, found: Option<Versioned>, known: u32) -> Result<(), Unsupported> {
     match found {
         Some(Versioned { version }) if version != known => {

@@ -2,7 +2,8 @@
 //
 // The first half estimates what an object's calls cost, and how long its gas will last. The second
 // half writes and parses the memos of purchases: gas and storage are bought by paying the registry,
-// with a memo that states what to buy and for whom. See `docs/build/gas.md`.
+// with a memo that states what to buy and for whom. `docs/build/gas.md` explains gas, members and
+// guests.
 import { addressBytes, addressText, type Operation } from "../../../sdk/typescript/src/index.js";
 import { PREFIXES } from "../../../sdk/typescript/src/key.js";
 

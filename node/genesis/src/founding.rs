@@ -113,7 +113,7 @@ pub fn plan_after(
     Ok((genesis, book, hash::hash_of(Domain::GenesisFile, &plan)))
 }
 
-/// Builds the genesis without its number and its predecessor, and the address book without the
+/// Builds the genesis without its network id and its predecessor, and the address book without the
 /// genesis hash.
 fn draft(
     description: &Description,
@@ -200,7 +200,8 @@ fn with_settings(genesis: Genesis, description: &Description, supply: Amount) ->
     }
 }
 
-/// Hashes a genesis with the parts of its description that it does not contain.
+/// Hashes a genesis together with the network's name and the operators' files, which the genesis
+/// does not contain.
 fn fingerprint(description: &Description, unnumbered: &Genesis) -> Digest {
     let operators: Vec<_> =
         description.operators.iter().map(|(operator, _)| operator.digest()).collect();

@@ -1,7 +1,7 @@
 //! Reads and writes a replica's key file, which holds its [`ReplicaSeeds`].
 //!
-//! The file is TOML with hex seeds. Only the owner may read it (mode 0600). It is not encrypted: a
-//! replica starts unattended, so a passphrase would have to be stored beside it.
+//! The file is TOML with hex seeds. It is not encrypted: a replica starts unattended, so a
+//! passphrase would have to be stored beside it.
 //!
 //! In a development network, the file is `keys/SHARD-REPLICA.key` and names the replica's seat. An
 //! operator who helps to found a real network has files `keys/NAME-N.key`, which name no seat. That

@@ -14,8 +14,8 @@ const ACCOUNT_BYTES: u64 = 225;
 /// The storage units of the two built-in objects together.
 const BUILT_IN_UNITS: u64 = 512;
 
-/// A bound on the memory for callers' lanes, expressed in seconds of the shard's byte budget: the
-/// lanes take at most `LANE_SECONDS * bytes_per_second` bytes.
+/// A bound on the memory for callers' [lanes](smt_types::operation::LaneId), expressed in seconds
+/// of the shard's byte budget: the lanes take at most `LANE_SECONDS * bytes_per_second` bytes.
 const LANE_SECONDS: u64 = 180;
 
 /// The memory taken by the longest message that awaits delivery to an object, in bytes.
@@ -120,8 +120,8 @@ pub struct Bounds {
     batch_bytes: u64,
     /// The number of replicas to which a replica stays connected.
     partners: u64,
-    /// The number of the archive's downloads: a true one, and one that each Byzantine member of the
-    /// committee keeps open.
+    /// The number of simultaneous downloads into the archive: one from an honest replica, and one
+    /// that each Byzantine replica keeps open.
     downloads: u64,
 }
 

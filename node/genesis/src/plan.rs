@@ -205,8 +205,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Signatures cover the network's id, so a payment for one development network is invalid in
-    /// others.
+    /// Derives the network's id. Signatures cover it, so a payment for one development network is
+    /// invalid in others.
     fn network(&self, limits: Limits) -> NetworkId {
         let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);

@@ -239,8 +239,8 @@ impl Remains {
         Ok(Remains { genesis, genesis_hash, network, exports, receipts: Vec::new() })
     }
 
-    /// Returns the epoch from which a shard is continued, if the last cut succeeds: that of the
-    /// chosen header, or else of the newest.
+    /// Returns the epoch from which a shard will continue: that of its header in `choices`, or else
+    /// of its newest header.
     #[must_use]
     pub fn base_epoch(&self, shard: ShardAddress, choices: &Choices) -> Option<Epoch> {
         let headers = self.exports.iter().flat_map(|(_, export)| export.headers());
@@ -269,7 +269,8 @@ impl Remains {
     }
 }
 
-/// Verifies a payment's receipt of either kind. An error continues a sentence about its file.
+/// Verifies a payment's ordinary receipt or [`HistoryReceipt`]. An error's text is meant to follow
+/// the file's name.
 fn read_receipt(bytes: &[u8], network: &Network) -> Result<Evidence, String> {
     let unreadable = |error| match error {
         DecodeError::Newer(newer) => format!("cannot be read: {newer}"),

@@ -183,9 +183,8 @@ impl Shape {
             .collect()
     }
 
-    /// Derives the network's id by hashing its shape. Optional settings are hashed only if they are
-    /// in use. Signatures cover the id, so a payment for one development network is invalid in
-    /// others.
+    /// Derives the network's id by hashing its shape. Signatures cover the id, so a payment for one
+    /// development network is invalid in others.
     #[must_use]
     pub fn network(&self) -> NetworkId {
         let size = ("network", self.shards, self.replicas, self.seed, self.epoch_ms);

@@ -285,6 +285,7 @@ fn ends<T>(parts: &[T]) -> anyhow::Result<(&T, &T)> {
     parts.first().zip(parts.last()).context("the statement is empty")
 }
 
+/// Formats a verified statement as a table, as JSON or as CSV.
 fn report(account: Address, parts: &Parts<'_>, format: Format) -> anyhow::Result<String> {
     let ((oldest, first), (newest, last)) = ends(parts)?;
     let hrp = newest.hrp();

@@ -42,7 +42,8 @@ impl Prune {
     /// for the user. Without `--yes`, it only describes what it would delete.
     fn prune(&self, folder: &Folder) -> anyhow::Result<String> {
         let (listing, extent) = (folder.listing(), folder.listing().extent());
-        // A network that has ended before that time keeps only its last epoch, and no balances.
+        // If the network ended before that time, keep only its last epoch. It needs no checkpoint
+        // of balances.
         if let Some(last) = folder.trust().last.filter(|it| it.time_us < self.before.begins_us) {
             let what = "all but its last epoch, so that its receipts cannot be exchanged";
             return Ok(match self.yes {

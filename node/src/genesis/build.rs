@@ -66,7 +66,8 @@ impl BuildCommand {
             wanted.to_hex(),
             description.operators.iter().map(named).collect::<Vec<_>>().join(", ")
         );
-        // A continued network also needs files with those states and the report on the last cut.
+        // A network that continues an old one also needs files with its start states, and the
+        // report on the old network's last cut.
         let mut files =
             old.as_ref().map(|cut| output_files(&genesis, &start, cut)).unwrap_or_default();
         files.extend([

@@ -1,5 +1,5 @@
-//! `smt-node restart`: what each operator does for a planned restart, from the trial to the new
-//! state directories.
+//! `smt-node restart`: what each operator does for a planned restart: try it out, approve its
+//! [plan](plan_after), and prepare the new state directories.
 //!
 //! The command keeps no record of its progress. Each step finds out whether it is done already, so
 //! an interrupted run continues when it is repeated.
@@ -125,7 +125,8 @@ impl RestartCommand {
         Ok(nodes)
     }
 
-    /// Refuses a directory that has the files of another network, before it is too late.
+    /// Fails if `--dir` has the genesis of a network that does not continue `old`. This is checked
+    /// before the shards end, which cannot be undone.
     fn check_dir(&self, old: Digest) -> anyhow::Result<()> {
         let path = self.dir.join(NET_DIR).join(GENESIS_FILE);
         ensure!(self.dir.is_dir(), "--dir {} is no directory", self.dir.display());
@@ -139,6 +140,8 @@ impl RestartCommand {
         Ok(())
     }
 
+    /// Exports the ended shards, builds the new genesis, and prepares a state directory for each of
+    /// the operator's new seats.
     fn continue_from(
         &self,
         old: &ArchivedNetwork,
@@ -206,8 +209,8 @@ impl RestartCommand {
     }
 }
 
-/// Builds the new network from copies of the running stores, without writing it. Prints which
-/// receipts the new nodes could not exchange.
+/// Builds the new network from copies of the running stores, without writing it. Warns if a node
+/// lacks history, because receipts from that time would become unverifiable.
 fn rehearse(
     description: &Description,
     old: &ArchivedNetwork,

@@ -33,6 +33,7 @@ pub(super) fn fingerprint(operator: &Operator) -> Fingerprint {
     Fingerprint::of(operator.digest().as_bytes())
 }
 
+/// Formats the first section of the summary, with the network's kind and hash.
 pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String> {
     let kind = match genesis.kind() {
         NetworkKind::Development => {

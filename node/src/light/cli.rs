@@ -6,7 +6,8 @@
 //! sums are only known to be right up to that time.
 //!
 //! The file can also hold a [path](smt_verify::Path) from the proven root to an account, a payment
-//! or an entry of an object's state. A path can include a link to an earlier file.
+//! or an entry of an object's state. A path can include a *link*, which proves that the shard's
+//! state [continues](smt_verify::Path::follows) the state in an earlier file.
 
 use super::fetch::{Fetch, fetch};
 use super::file::{path_of, read, refused};

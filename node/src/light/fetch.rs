@@ -153,6 +153,7 @@ impl Subject {
     }
 }
 
+/// Runs `light fetch`, and writes the proof file to `--out`.
 pub(super) fn fetch(
     choice: &Choice,
     rpc: Option<EndpointUrl>,

@@ -9,7 +9,7 @@ fn g1(point: &G1Affine) -> Value {
     json!([point.x.to_string(), point.y.to_string(), "1"])
 }
 
-/// Encodes a G2 point like `g1`. Each coordinate is a pair of field elements.
+/// Encodes a G2 point like `g1`.
 fn g2(point: &G2Affine) -> Value {
     let pair = |value: ark_bn254::Fq2| json!([value.c0.to_string(), value.c1.to_string()]);
     json!([pair(point.x), pair(point.y), ["1", "0"]])

@@ -4,8 +4,8 @@
 //!
 //! - A getter is answered by the node, without a signed operation.
 //! - A mutator is signed and submitted as an operation. On a network with prices, the object
-//!   normally pays the gas. The caller pays with `--own-gas`, for calls of the registry, and for
-//!   methods that are marked `caller_pays`.
+//!   normally pays the gas. The caller pays with `--own-gas`, for calls of the
+//!   [registry](smt_types::registry), and for methods that are marked `caller_pays`.
 //! - With `--pay`, the call is sent as a payment to the object, with the method and the arguments
 //!   in the memo.
 //! - With `--simulate`, the node only reports what the mutator would answer and cost.
@@ -119,8 +119,8 @@ pub(super) fn make(
     let effect =
         if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
     if pays_itself {
-        // A key has its gas in one shard. `None` means that there is no question for the user apart
-        // from the price.
+        // A key has separate gas in each shard, so buy it in the object's. `None` means that there
+        // is no question for the user apart from the price.
         buy_missing_gas(&session.at(&object.address), &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
     }
@@ -146,7 +146,8 @@ pub(super) fn make(
     follow(request.answered(Report::new(human, json)), None, Some(Decimal(done.ordinal)))
 }
 
-/// Returns how the terms of the command's open id would begin.
+/// Returns the start of the terms under which this command would store its [open
+/// id](smt_wallet::ids).
 pub(super) fn terms_start(flags: &Call) -> String {
     match flags.pay.filter(|amount| *amount > Amount::ZERO) {
         None => operate::Call::start(flags.method.as_deref().unwrap_or_default()),
@@ -193,6 +194,7 @@ fn simulate(
     ))
 }
 
+/// Makes a call with `--pay`, as a payment whose memo holds the call. Reports the object's answer.
 fn call_paying(
     session: &Session,
     signer: &Signing,
@@ -210,7 +212,8 @@ fn call_paying(
     signer.announce(&format!("{} and a payment of {amount}{fee}", method.name));
     let (mut report, answer) = pay(network, &session.remote, &signer.key, (terms, once), timeout)
         .map_err(|mut failure| {
-        // An object that has refused the payment is free to use the same error kind.
+        // Advise only if the payer lacks money. The field `refused` marks an error of the object's
+        // program, which may also call its error `insufficient_funds`.
         if failure.kind == ErrorKind::InsufficientFunds.word()
             && !failure.fields.contains_key("refused")
         {

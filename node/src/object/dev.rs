@@ -1,9 +1,9 @@
 //! `smt-node object dev`: compiles a program, runs it in a network on this machine, and serves a
 //! page for it. Saving a source file upgrades the object and keeps its state.
 //!
-//! The *workbench* is the built-in page with which a developer inspects and calls the object.
+//! The page comes with a [workbench](smt_workbench::dev).
 //!
-//! A program fits an object if the object can be upgraded to it.
+//! A program *fits* an object if the object can be upgraded to it.
 
 mod network;
 
@@ -149,7 +149,7 @@ fn prepare_upgrade(
     module: &[u8],
 ) -> Result<Digest, Failure> {
     let preview = preview::confirm_upgrade(session, object, module, flags.yes)?;
-    // The last argument asks no further question, and pays without asking if it is play money.
+    // The last argument means: no extra question, and no confirmation for spending play money.
     publish::prepare_upgrade(
         session,
         signer,
@@ -259,7 +259,6 @@ fn connect(
                        --shards 1 --prove=false`."),
     }
     let network = Network::start(flags)?;
-    // Without a URL, `Remote` connects to the development network on this machine.
     Ok((Session::open(Remote::new(None), choice.wallet_dir.as_deref())?, Some(network)))
 }
 
@@ -311,7 +310,7 @@ fn create_or_upgrade(
     }
     let arguments = publish::init_arguments(session, module, &flags.arguments)?;
     let supplies = Supplies { units: FIRST_UNITS, gas: gas::initial_gas(session, None)? };
-    // The last argument asks no further question, and pays without asking if it is play money.
+    // The last argument means: no extra question, and no confirmation for spending play money.
     let object = publish::deploy(
         session,
         signer,

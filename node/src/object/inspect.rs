@@ -123,6 +123,7 @@ pub(super) fn line(session: &Session, object: &FoundObject, record: &OperationRe
     operation(session, object, record, shortened)
 }
 
+/// Formats an operation with its caller, outcome and events.
 fn operation(
     session: &Session,
     object: &FoundObject,
@@ -252,7 +253,8 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
                 outage.begin(&failure.message)
             }
             Err(failure) => {
-                // Without `--since`, the user has asked for the operations that the node has.
+                // The node has pruned older operations. Without `--since`, continue at the first
+                // one that it has.
                 let first = failure.fields.get("first_ordinal").and_then(Value::as_str);
                 let first = first.and_then(|text| text.parse::<u64>().ok()).filter(|first| {
                     flags.since.is_none() && query.from.is_some_and(|from| from.0 < *first)

@@ -38,7 +38,8 @@ pub(super) fn call(
     describe(&session, request, (&object, method, &named))?;
     confirm("Make this call?", yes)?;
 
-    // On a development network, `object call` would otherwise sign with the key for objects.
+    // Name the wallet's key explicitly. On a development network, `object call` would otherwise
+    // sign with the [key for objects](smt_workbench::signer).
     if from.is_none() && key_file.is_none() {
         from = Some(only_key(&choice.dir()?)?.name);
     }

@@ -5,15 +5,15 @@ use smt_base::output::Failure;
 use smt_types::{Digest, ShardAddress};
 use smt_workbench::session::{Session, usage};
 
-/// Moves `session` to the shard of what `action` is about. `named` is the value of `--shard`, which
-/// decides if nothing else does, and is refused if it contradicts an address.
+/// Moves `session` to the shard of the object, program or key that `action` refers to. `named` is
+/// the value of `--shard`. It is the fallback, and is refused if it contradicts an address.
 pub(super) fn select(
     session: Session,
     action: &Action,
     named: Option<ShardAddress>,
 ) -> Result<Session, Failure> {
     let session = session.in_shard(named)?;
-    // The command itself reports a name that is neither an address nor built in.
+    // Ignore a name that is no address. The command itself resolves it or reports it.
     let object = subject(action).and_then(|name| session.parse(name).ok());
     let session = match (action, object) {
         (

@@ -58,7 +58,6 @@ impl Choice {
     pub(crate) fn remote(&self, rpc: Option<EndpointUrl>) -> Result<Remote, Failure> {
         let named = if rpc.is_some() && self.network.is_none() { None } else { self.named()? };
         Ok(match named {
-            // Without a URL, this is the development network on this machine.
             None => Remote::new(rpc),
             Some((name, named)) => Remote::named(
                 name,

@@ -76,6 +76,5 @@ pub(super) fn create<T>(
             .map_err(failed)?;
         Ok(result)
     });
-    // After an error, delete the incomplete file, which may be large.
     written.inspect_err(|_| drop(fs::remove_file(part)))
 }

@@ -48,7 +48,6 @@ impl Setup {
     pub(super) fn run(&self) -> Result<Report, Failure> {
         // A core dump would write the setup's secrets to disk.
         smt_base::process::forbid_core_dumps();
-        // Exactly one of --out and --pool is given.
         match &self.out {
             Some(file) => self.key_of_state(file),
             None => self.key_of_pool(),
@@ -103,7 +102,6 @@ impl Setup {
     }
 
     fn circuit(&self) -> Result<&'static str, Failure> {
-        // Exactly one of --replicas and --join is given.
         let Some(replicas) = self.replicas else { return Ok(JOIN.name) };
         step_circuit(replicas.into()).map(|circuit| circuit.name).ok_or_else(|| {
             let text = format!(

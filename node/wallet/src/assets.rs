@@ -1,8 +1,8 @@
 //! The list of tokens and collections of inscriptions whose holdings the wallet shows.
 //!
 //! No node can list what an account holds, because each object keeps its own records. So the user
-//! names the objects. Each is an empty file `assets/<genesis hash>-<address>`, which lets commands
-//! change the list at the same time without a lock.
+//! names the objects. Each listed object is an empty file `assets/<genesis hash>-<address>`, so
+//! concurrent commands need no lock.
 
 use crate::network::Network;
 use smt_base::durable;

@@ -71,8 +71,8 @@ impl IntoFailure for Error {
     }
 }
 
-/// Converts the error of a payment or a call with an id. The fields `final` and `signed` are those
-/// by which [`Request::failed`](crate::ids::Request::failed) decides whether the request is over.
+/// Converts the error of a payment or a call with an id. Sets the fields `final` and `signed`, from
+/// which [`Request::failed`](crate::ids::Request::failed) decides whether the request is over.
 #[must_use]
 pub fn attempt_failure(mut error: Error) -> Failure {
     let (details, is_final) = (error.details.clone(), error.is_final);

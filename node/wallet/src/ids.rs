@@ -2,8 +2,8 @@
 //!
 //! A user can name an id with `--id`, and then nothing needs to be stored. Otherwise the command
 //! makes one, and writes it to `open/<id>` in the wallet's directory before it signs. The id stays
-//! *open* there until a command has printed its answer. A command with the same terms continues an
-//! open id, and no other command ever uses it.
+//! *open* there until a command has printed its answer. A command with the same
+//! [terms](Record::terms) continues an open id, and no other command ever uses it.
 //!
 //! A running command holds a lock on its id's file. So two equal commands that run at once are two
 //! requests, just as they would be one after the other.
@@ -49,10 +49,12 @@ impl Once {
         self.id.as_deref().map(parse).transpose()
     }
 
-    /// Keeps a failure from looking final if it came before the command could ask about its id. An
-    /// endpoint can provoke such a failure at will, although an earlier command may have signed.
+    /// Marks `failure` as unfinished if it occurred before the command could look up its id, and an
+    /// earlier command may have signed under that id. An endpoint can provoke such a failure at
+    /// will, so it must not look final.
     ///
-    /// That early, the terms are known only in part, so `start` is how they begin.
+    /// The terms are not fully known that early, so any open id whose terms begin with `start`
+    /// counts.
     #[must_use]
     pub fn guard(&self, wallet_dir: &Path, start: &str, failure: Failure) -> Failure {
         let is_judged = failure.exit != Exit::Failed || failure.fields.contains_key("final");
@@ -141,7 +143,7 @@ pub struct Request {
 }
 
 impl Request {
-    /// Uses an id that the user keeps.
+    /// Uses an id that the user has named, and so needs no file.
     #[must_use]
     pub fn named(id: RequestId) -> Request {
         Request { id, is_new: false, file: None }
@@ -217,9 +219,9 @@ impl Request {
         Report { reported: Some(Box::new(self)), ..report }
     }
 
-    /// Decides from a failure's fields `final` and `signed` whether the request is over. It is if
-    /// that is proven, or if nothing was ever signed under the id. Otherwise the command is
-    /// unfinished, and `advice` tells the user what to do besides repeating it.
+    /// Finishes the failure of a command that has this id. The request is over if the field `final`
+    /// is set, or if the id is new and `signed` is not set. Otherwise the command is unfinished,
+    /// and `advice` tells the user what to do besides repeating it.
     #[must_use]
     pub fn failed(self, failure: Failure, advice: &str) -> Failure {
         let is_set = |name| failure.fields.get(name) == Some(&Value::Bool(true));

@@ -476,8 +476,7 @@ fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> 
     let version = value.pointer("/key/version").and_then(serde_json::Value::as_u64);
     let file: KeyFile = match serde_json::from_value(value) {
         Ok(file) => file,
-        // A file of a newer version may have other fields, and so fail to parse. In that case,
-        // report the version instead of calling the file damaged.
+        // A file of a newer version may have other fields, and so fail to parse.
         Err(error) => {
             return Err(match version.and_then(|version| u32::try_from(version).ok()) {
                 Some(got) if got > VERSION => KeystoreError::Version { path: path.to_owned(), got },

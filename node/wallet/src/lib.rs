@@ -1,5 +1,4 @@
-//! The library behind `smt-node wallet` and the other commands that act for a user. It stores the
-//! user's keys and networks, and connects to nodes to send payments.
+//! The library behind `smt-node wallet` and the other commands that act for a user.
 //!
 //! | module | purpose |
 //! | --- | --- |

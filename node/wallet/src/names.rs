@@ -239,7 +239,8 @@ impl Names {
 /// If `name` is `None`, the network keeps its current name, or is called `testnet`, `mainnet` or
 /// `devnet`. The new `endpoints` are placed before those already stored for the name. The first
 /// network that is saved becomes the default, unless it is a development network that the user has
-/// not named. Such a network soon ends, and would then hide the next one on this machine.
+/// not named. A development network is short-lived, and as the default it would hide the next one
+/// on this machine.
 ///
 /// # Errors
 /// [`NamesError`]. The names are then unchanged.
@@ -290,9 +291,10 @@ pub fn save(
     })
 }
 
-/// Puts the endpoints of a `join` first: its `follower`, and then the `url` that it was given. The
-/// follower replaces that of the previous `join`. No other endpoint is removed, so a new one is
-/// left out if the list is full. Returns whether everything is listed.
+/// Moves two endpoints to the front of a network's list, for `smt-node join`: the user's own
+/// `follower`, and then the `url` that the user gave. The follower replaces the one that the
+/// previous `join` added. No other endpoint is removed, so a new one is left out if the list is
+/// full. Returns whether none was left out.
 ///
 /// # Errors
 /// [`NamesError`]. The names are then unchanged.
@@ -337,8 +339,7 @@ pub fn make_default(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesEr
     })
 }
 
-/// Removes a name. The network's pinned genesis and its stored payments are kept. So if the network
-/// is added again, the wallet still knows which seqs it has signed, and never signs one twice.
+/// Removes a name. The network's pinned genesis and its receipts are kept.
 ///
 /// # Errors
 /// [`NamesError::Unknown`], [`NamesError::Local`].

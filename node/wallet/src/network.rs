@@ -433,7 +433,6 @@ fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathB
 fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) -> NetworkError {
     let is_development = match Network::load(dir) {
         Ok(pinned) => pinned.genesis().is_development(),
-        // Without the genesis, derive the kind of network from its number.
         Err(_) => NetworkKind::of_number(network) == NetworkKind::Development,
     };
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }

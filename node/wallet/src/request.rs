@@ -46,7 +46,8 @@ impl WalletRequest {
     /// # Errors
     /// `bad_request`. The message never quotes the text, which might be a secret.
     pub fn parse(text: &str) -> Result<WalletRequest, Failure> {
-        // A browser drops tabs and line feeds from a link, so a memo with them could be paid twice.
+        // Refuse control characters. A browser drops tabs and line feeds from a link, so two
+        // wallets could read different memos from one request, and both pay.
         let text = text.trim_ascii();
         need(text.bytes().all(|byte| byte >= b' '), "it has a control character")?;
         let body =
@@ -108,10 +109,12 @@ impl WalletRequest {
             );
             return Err(Failure::text(Exit::Failed, "wrong_network", text).with("final", true));
         }
-        // A call with such an id could be kept back, and run long after the user has forgotten it.
+        // Refuse an id from the future. A call with it could be held back, and run long after the
+        // user has forgotten it.
         let latest_us = now_us.saturating_add(AHEAD_US_MAX);
         need(self.id.is_none_or(|id| id.time_us() <= latest_us), "its id is dated in the future")?;
-        // A registry gives away objects, storage and gas, in ways that one line cannot show.
+        // A call of the registry can give away objects, storage and gas, which a one-line prompt
+        // cannot explain.
         let is_registry =
             |payee: Address| payee == registry_of(payee.shard(network.genesis().level));
         need(!self.payee.is_some_and(is_registry), "its payee is a registry")
@@ -120,13 +123,13 @@ impl WalletRequest {
     /// Returns the id that the wallet signs, if the request has an id.
     ///
     /// Ids are public. If the wallet signed the sender's id, another site could ask for a tiny
-    /// payment under it first, and so block the real one. This id has the same time, but its other
-    /// bits depend on all terms.
+    /// payment under it first, and so block the real one. The returned id has the time of the
+    /// sender's id, but its other bits are a hash of that id and the terms.
     #[must_use]
     pub fn signed_id(&self) -> Option<RequestId> {
         let (id, payee) = self.id.zip(self.payee)?;
         let memo = match &self.call {
-            // As in a payment's memo, no text begins with this byte.
+            // Encode a call as in a payment's memo. No UTF-8 text begins with 0xff.
             Some((method, arguments)) => [&[0xff][..], &method.to_le_bytes(), arguments].concat(),
             None => self.memo.clone().into_bytes(),
         };

@@ -137,8 +137,8 @@ impl<'a> Sender<'a> {
         let mut earlier = match (!request.is_new).then(kept).flatten() {
             Some(kept) => kept,
             None => {
-                // An earlier attempt may have emptied the account. Ask for 1 then, so that the
-                // library looks the id up before it finds that the funds are lacking.
+                // An earlier attempt may have emptied the account. Ask to pay at least 1, so that
+                // the library looks the id up before it reports insufficient funds.
                 let all = || self.payable(key).map(|amount| amount.max(Amount(1)));
                 let (payee, amount) =
                     (self.address(terms.payee), terms.amount.map_or_else(all, Ok)?);
@@ -220,7 +220,7 @@ pub fn failed(request: Request, failure: Failure) -> Failure {
 }
 
 /// Tells the user what to do about a payment that is not settled, apart from repeating it. `cancel`
-/// and `revoke` are the commands that do this to its id.
+/// and `revoke` are the commands that cancel and revoke its id.
 #[must_use]
 pub fn advice(failure: &Failure, cancel: &str, revoke: &str) -> String {
     match failure.kind.as_str() {

@@ -1,5 +1,5 @@
-//! Presents tokens and inscriptions, which [`Asset::of`] recognises by their descriptions. All that
-//! is shown here is the node's word.
+//! Presents tokens and inscriptions, which [`Asset::of`] recognises by their descriptions. None of
+//! the node's answers is verified.
 
 use super::session::{FoundObject, Session, method, usage};
 use serde::Deserialize;
@@ -86,7 +86,7 @@ pub fn gift(
     Some(format!("It gives {what} to {}.", to?.as_str()?))
 }
 
-/// Fetches what `holder` has of an asset. Fails with `no_asset` if the object is none.
+/// Fetches what `holder` has of an asset. Fails with `no_asset` if the object is not an asset.
 pub fn holding(
     wallet_dir: &Path,
     remote: &Remote,

@@ -120,8 +120,7 @@ fn write_client(
 /// user is asked.
 ///
 /// `code` is the new client. `label` begins the comment on a client's last line, and `source` is
-/// the rest of that line in the new client. Nothing is asked if the code or the source is
-/// unchanged.
+/// the rest of that line in the new client.
 fn confirm_replacing(
     path: &Path,
     code: &str,

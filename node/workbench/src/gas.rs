@@ -2,11 +2,11 @@
 //!
 //! An object pays for its callers' gas up to its [`Rates`].
 //!
-//! Part of an object's balance (`kept`) is a reserve that guests cannot spend. A call is accepted
-//! only while at least `CALL_GAS` is available to it.
+//! Part of an object's balance (`kept`) is a reserve that [guests](smt_types::gas::Role) cannot
+//! spend. A call is accepted only while at least `CALL_GAS` is available to it.
 //!
 //! An object that another object has created can share its creator's balance and rates.
-//! `GasInfo::sponsor` is the address that they belong to.
+//! `GasInfo::sponsor` is then the creator's address.
 
 use super::operate::Signing;
 use super::purchase::{buy_missing_gas, gas_for};

@@ -1,5 +1,4 @@
-//! The library behind `smt-node object`. It creates, compiles and publishes programs, and manages
-//! the shared objects that run them.
+//! The library behind `smt-node object`.
 //!
 //! | module | purpose |
 //! | --- | --- |

@@ -60,8 +60,8 @@ pub struct Signing {
     /// The other keys that the user can name.
     pub keyring: Keyring,
     /// Where to get the passphrase of the wallet's own key, which pays for storage and gas if the
-    /// signing key has too little money. This is set only when the signing key is the key for
-    /// objects.
+    /// signing key has too little money. This is set only when the signing key is the [key for
+    /// objects](crate::signer).
     pub(crate) fallback_passphrase: Option<PassphraseSource>,
     connection: Connection,
     network: Network,
@@ -134,8 +134,8 @@ impl Signing {
     }
 
     /// Makes an id that is dated by the object's shard, because a call expires five minutes after
-    /// its id's time. If this machine's clock is ahead, the endpoints' time is used instead.
-    /// That has no proof, so a time that is far behind ours needs a second endpoint's word.
+    /// its id's time. If this machine's clock is ahead, the endpoints' time is used instead. The
+    /// endpoints' time is unproven, so if it is far behind ours, a second endpoint is asked too.
     fn new_id(&self, object: smt_client::Address) -> RequestId {
         let (id, query) =
             (block_on(self.connection.new_id(object)), json!({ "object": object.to_string() }));
@@ -163,7 +163,7 @@ impl Signing {
         let object = self.object(call.object, timeout).with_id(request.id);
         block_on(object.operate(call.method, call.arguments)).map_err(|mut error| {
             let wait_ms = error.details.get("retry_after_ms").and_then(|ms| ms.parse::<u64>().ok());
-            // A program's refusal without a verdict is only the result of the node's trial run.
+            // A refusal that is not final comes only from the node's trial run, and is unproven.
             if error.refused && !error.is_final {
                 error.message =
                     format!("the node says that the call would fail: {}", error.message);

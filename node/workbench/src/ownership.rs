@@ -47,7 +47,6 @@ pub fn confirm_hand_over(
     check_owner(session, signer, &object)?;
     let mut supplies = Supplies::default();
     if session.prices().is_some() {
-        // An object that spends its creator's gas will need its own afterwards.
         gas::warn_if_shared(session, &object.address)?;
         supplies.units = program_units(session, signer, &object.address, Digest(program.0))?;
     }

@@ -76,8 +76,8 @@ pub fn create_pool(
     if is_new {
         upload(session, &signer, module)?;
         let arguments = (bytes(&program_hash().0), bytes(&pool.terms.to_arguments()), GUESTS_RATE);
-        // The method `Found` (as in "to found") creates an object that has no owner and can never
-        // be upgraded. Ignore the error `exists`, because another wallet may have created the pool
+        // The registry's method `Found` creates an object that has no owner and can never be
+        // upgraded. Ignore the error `exists`, because another wallet may have created the pool
         // meanwhile.
         match call(session, &signer, RegistryMethod::Found, &arguments) {
             Err(failure) if failure.kind != "exists" => return Err(failure),

@@ -330,7 +330,6 @@ pub fn upgrade(
     let started = Instant::now();
     loop {
         let info = session.find(&session.format_address(object))?.info;
-        // `upgrade` is set while the upgrade is in progress.
         match (info.upgrade, info.upgrade_error) {
             (None, None) => return Ok(()),
             (None, Some(error)) => {

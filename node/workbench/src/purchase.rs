@@ -1,6 +1,7 @@
 //! Buys storage and gas for the `object` commands.
 //!
-//! A purchase is a payment to a shard's registry, whose memo states what is bought and for whom.
+//! A purchase is a payment to a shard's [registry](smt_types::registry), whose memo states what is
+//! bought and for whom.
 //!
 //! Repeating an interrupted command never buys anything twice:
 //!
@@ -109,7 +110,6 @@ pub(crate) fn buy_missing(
             purchase.add_gas(session, session.price_of_gas(missing.saturating_add(CALL_GAS))?)?;
         }
     }
-    // `note` closes the id of the payment for gas.
     purchase.make(session, signer, (question, yes))?.map_or(Ok(()), |payment| payment.note())?;
     // Check the key's gas again. The purchase may not have paid anything new, if it merely
     // continued an equal payment of an interrupted command. The gas from that payment may have been

@@ -1,4 +1,4 @@
-//! Helpers for calling a shard's registry.
+//! Helpers for calling a shard's [registry](smt_types::registry).
 
 use super::operate::{Call, Signing};
 use super::session::{FoundObject, Session, usage};

@@ -45,7 +45,7 @@ pub struct Session {
     /// The shard in which the command works: it calls that shard's registry, and uses the storage
     /// and gas that the signer has there. It is the node's own until something selects another.
     pub shard: ShardAddress,
-    /// If set, new objects are created in the same family as this address.
+    /// If set, new objects are created in the same [family](Address::family) as this address.
     pub(crate) near: Option<Address>,
     /// The wallet's directory, or `None` for the default one.
     wallet_dir: Option<PathBuf>,
@@ -203,8 +203,8 @@ impl Session {
         self.parse(text).or_else(|failure| self.named_key(text).ok_or(failure))
     }
 
-    /// Looks up a key. The names of the built-in objects never mean one, or `fund table` could pay
-    /// for a key.
+    /// Looks up a key by its name. `table` and `registry` never name a key, or `object fund table`
+    /// could fund a key by mistake.
     fn named_key(&self, name: &str) -> Option<Address> {
         if matches!(name, "table" | "registry") {
             return None;

@@ -37,8 +37,8 @@ fn free_units(quota: &QuotaInfo) -> u32 {
     quota.units.saturating_sub(units_for(quota.used_bytes.0))
 }
 
-/// Returns whether the key with this quota may have published `program`. A quota lists a limited
-/// number of programs, so a full list cannot rule that out.
+/// Returns whether the key with this [quota](smt_types::registry) may have published `program`. A
+/// quota lists a limited number of programs, so a full list cannot rule that out.
 pub(crate) fn may_have_published(quota: &QuotaInfo, program: Digest) -> bool {
     quota.programs.contains(&program.into()) || quota.programs.len() >= QUOTA_PROGRAMS_MAX
 }
@@ -217,7 +217,6 @@ pub fn confirm_seal(
         ));
         gas::warn_if_shared(session, &object.address)?;
     }
-    // This asks the question even if the key has enough gas for the call.
     buy_missing_gas(
         session,
         signer,

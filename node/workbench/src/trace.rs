@@ -11,8 +11,9 @@ use std::time::{Duration, Instant};
 
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Waits until the trace of a successful call is complete, and prints its steps. `report` is the
-/// call's own. It turns into a failure if a step was refused, or has no outcome by the `deadline`.
+/// Waits until the [`Trace`] of a successful call is complete, and prints its steps. Returns
+/// `report`, the call's own report. Fails instead if a step was refused, or has no outcome by the
+/// `deadline`.
 pub fn follow(
     session: &Session,
     query: &TraceQuery,
@@ -70,7 +71,8 @@ fn wait(session: &Session, query: &TraceQuery, deadline: Instant) -> Result<Trac
         let trace = session.remote.call::<GetTrace>(query);
         let may_change = match &trace {
             Ok(trace) => trace.progress == TraceProgress::Pending,
-            // Another replica may have reported the call before this one has run it.
+            // The replica that we ask may not know the operation yet, if another replica has
+            // reported its outcome.
             Err(failure) => {
                 failure.exit == Exit::Unfinished
                     || failure.kind == ErrorKind::UnknownOperation.word()
@@ -84,9 +86,10 @@ fn wait(session: &Session, query: &TraceQuery, deadline: Instant) -> Result<Trac
     }
 }
 
-/// Prints the steps that `parent` has caused, each with its own below it.
+/// Prints the steps that `parent` has caused, recursively, as an indented tree.
 fn print(session: &Session, trace: &Trace, parent: Option<(usize, Hex32)>, indent: &str) {
-    // Look only behind the parent, so that a false trace cannot lead in a circle.
+    // Search only the steps after the parent, so that a forged trace cannot cause endless
+    // recursion.
     let later =
         trace.steps.iter().enumerate().skip(parent.map_or(0, |(place, _)| place.saturating_add(1)));
     for (place, step) in later.filter(|(_, step)| step.parent == parent.map(|(_, id)| id)) {

@@ -45,8 +45,8 @@ pub(super) struct Program {
     pub(super) types: Vec<Type>,
     /// The methods that clients can call.
     pub(super) methods: Vec<Method>,
-    /// The id of an asset's `transfer_and_call`. Its calls wait for their messages by default,
-    /// because only those tell whether the asset has changed hands.
+    /// The id of an asset's `transfer_and_call`. Its calls wait for the messages that they cause by
+    /// default, because only those tell whether the asset has changed hands.
     pub(super) waiting: Option<u32>,
     pub(super) events: Vec<Event>,
     /// The name of the client's function that creates an object, and the arguments of the program's

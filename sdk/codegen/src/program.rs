@@ -6,7 +6,7 @@ use crate::rust::{comment, syntax};
 use smt_ledger::objects::{Case, Method, Named, Plain, Type};
 
 pub(super) fn write(Program { name, text, types, methods, .. }: &Program) -> String {
-    // Two names can differ and still have the same capitals.
+    // Handles are in upper case, so two different method names can collide.
     let mut names = Names::new("");
     let handles: String =
         methods.iter().map(|of| handle(of, &names.reserve(of.name.to_uppercase()))).collect();

@@ -138,7 +138,8 @@ impl Cargo {
         // Limit the stack to 64 KiB. Each call of a program starts with newly allocated memory, so
         // a large stack would make every call slower.
         cargo.args(["--", "-Clink-arg=-zstack-size=65536"]);
-        // Only this crate exports its shared object. Those of its dependencies just lend handles.
+        // Make only this crate export its shared object. A dependency's shared object provides only
+        // the handles of its methods.
         cargo.args(["--cfg", "smt_program"]);
         let output = cargo.output().context("cannot run cargo")?;
 
@@ -181,7 +182,8 @@ impl Run {
         self.units.iter().flat_map(|unit| &unit.sources)
     }
 
-    /// A build script's sources include the paths that it printed in `rerun-if-changed` directives.
+    /// Records one of cargo's messages. A build script's sources include the paths in its
+    /// `rerun-if-changed` directives.
     fn record_message(&mut self, cargo_message: CargoMessage) {
         let is_local = |package: &str| package.starts_with("path+");
         match cargo_message {

@@ -64,7 +64,6 @@ pub fn module(
 ) -> Result<(Vec<u8>, Description), Failure> {
     let module = compile(folder, trace, say)
         .map_err(|error| Failure { kind: "build".into(), text: format!("{error:#}") })?;
-    // `describe` checks the module as a network would, and reads its interface.
     let description = describe(&module).map_err(|refusal| Failure {
         kind: refusal.kind.to_string(),
         text: advice::refused(&module, &refusal.text),

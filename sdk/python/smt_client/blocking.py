@@ -85,7 +85,6 @@ class Stream(Generic[_T]):
             # Count the timeout from the start of `next`, however often `read` is repeated.
             deadline = Deadline(timeout, float("inf"))
             deadline.end = started + deadline.seconds
-            # This waits for the next item, or for an error that does not end the stream.
             return await twin._item(deadline)
 
         # Report errors here, on the caller's thread, so that the callback `failed` can block

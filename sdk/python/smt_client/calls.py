@@ -1,9 +1,9 @@
 """Signs and submits operations, called *calls* here, for clients of objects and of the registry.
 
 A call is signed once, and the same bytes are resubmitted until it has an outcome. With an id, the
-call is seq 0 of a lane that follows from the id, and expires at a time that follows from it too. So
-at most one of its attempts runs, and a verdict proves the outcome. Without an id, the call takes
-the next seq of a random lane, and we believe the endpoint.
+call is seq 0 of a lane (see `_Lane`), and both that lane and the expiry are derived from the id. So
+at most one of its attempts runs, and a verdict (`verdict.py`) proves the outcome. Without an id,
+the call takes the next seq of a random lane, and we believe the endpoint.
 
 An endpoint can *turn a call away* instead of adding it to the log, for example because no gas is
 available. That proves nothing: the signed call stays valid until it expires.
@@ -99,7 +99,7 @@ class Answer(NamedTuple):
 
 @dataclass
 class _Lane:
-    """A sequence of calls without ids, which run in the order of their seqs.
+    """A sequence of calls that run in seq order. Only calls without ids use this class.
 
     The lane's number is random, so that other clients with the same key do not use the same lane.
     """
@@ -360,7 +360,7 @@ def _outcome_unknown(signed: bytes, error: SmtError, deadline: Deadline, advice:
 
 def _is_turned_away(error: SmtError, deadline: Deadline) -> bool:
     """Returns whether an endpoint has turned the call away, and waiting would not help."""
-    # A node adds the detail `tried` to the error of a guest's failed trial run.
+    # `tried` marks a call that has failed the trial run for guests (see `docs/build/gas.md`).
     if "tried" in error.details:
         return True
     if error.refused or "ordinal" in error.details:

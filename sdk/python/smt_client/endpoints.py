@@ -388,8 +388,10 @@ class Endpoints:
                 await retry.back_off(error)
 
     def leave(self) -> None:
-        """Fails over now. We do so after giving up on an endpoint's unproven word, so that a liar
-        cannot block the application's repeat too."""
+        """Moves to the next endpoint now.
+
+        Call it after an unproven error, so that a liar cannot fail the application's next try too.
+        """
         self.fail_over(self.session().turn)
 
     def fail_over(self, turn: int) -> None:
@@ -562,7 +564,7 @@ def _end_sessions(sessions: dict[asyncio.AbstractEventLoop, Session]) -> None:
 def _websocket_url(url: object) -> str:
     with contextlib.suppress(InvalidURI, ValueError):
         if isinstance(url, str):
-            # A user without a password is a token, which `websockets` takes only with a colon.
+            # Turn `TOKEN@host` into `TOKEN:@host`, because `websockets` requires the colon.
             url = re.sub(r"^(wss?://[^:/?#@]+)@(?!.*@)", r"\1:@", re.sub("^http", "ws", url))
             parse_uri(url)
             return url

@@ -50,7 +50,8 @@ async def credit(
         payment = history_receipt.verify(
             network, reply.hex("receipt"), address_bytes(account, network.prefix)
         )
-        # Before a split, the payer may have been in the payee's shard, which then has no credit.
+        # Accept a signed payment from before a restart too. The restart may have split a shard that
+        # held both payer and payee, and a payment within one shard has no credit.
         is_credit = not payment.signed or payment.network != network.number
         need(payment.id == id and is_credit, "it is for another payment")
     return payment
@@ -106,7 +107,6 @@ async def _check_header(
         (signature.count("replica"), signature.hex("ed25519", 64) + signature.hex("jub", 64))
         for signature in reply.parts("signatures")
     ]
-    # `element` is the hash by which headers name a committee.
     if header.committee != succession.at(header.epoch).element:
         shown = await endpoints.ask("smt_getHandOvers", shard=network.shard_word(shard))
         texts = shown.texts("hand_overs")[:HAND_OVERS_MAX]

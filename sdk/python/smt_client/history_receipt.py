@@ -38,9 +38,9 @@ def verify(
     """Returns the credit or the payment that a history receipt proves, or raises `Unproven`.
 
     The receipt must come from the payer's shard or, for a credit, from the payer's or the payee's.
-    If `account` is given, that shard must also be the shard of `account`. With
-    `refuse_closed`, only the last header of a committee that is known to have closed counts.
-    A receipt from before a restart must lead to a last header, which the genesis names.
+    If `account` is given, that shard must also be the shard of `account`. With `refuse_closed`, a
+    committee that is known to have closed is trusted only for its last header. A receipt from
+    before a restart must have its shard's last header in the old network, as the genesis lists it.
     """
     reader = Reader(content(receipt, MARK))
     header, signatures = Header.read(reader), read_signatures(reader)

@@ -55,7 +55,7 @@ class Ancestor(NamedTuple):
     hash: str
     fee: int
     level: int
-    #: The digest of each shard's last header. An old record counts only with a path to one.
+    #: The digest of each shard's last header. A receipt from that network must have one of them.
     last_headers: list[bytes]
 
 
@@ -222,7 +222,6 @@ class Network:
         """
         if shard not in self._registries:
             context, word = "smt 2026-12-22 built-in object", self._home(shard)[4:]
-            # `object_of` turns a hash into an address of the form that objects have.
             objects = (
                 object_of(digest(context, word, little(number, 4))) for number in itertools.count()
             )
@@ -299,10 +298,10 @@ class Network:
         named[0].check_quorum(votes)
         # A closed committee must not sign for later epochs. We allow one more epoch, because a
         # replica can sign for a payment of the closing cut after the next epoch has begun.
-        # `closing` is the committee's last header, or None if it is not known to have closed.
         closing, epoch = succession.closing(named[0]), max(epochs)
-        # A faulty signer can overstate its epoch, and a later hand-over must not make that receipt
-        # invalid. So the lowest epoch counts, unless the receipt has that hand-over itself.
+        # A faulty signer can overstate its epoch, which must not invalidate a receipt once the
+        # committee closes. So the lowest epoch counts, unless the receipt includes the closing
+        # hand-over.
         counted = epoch if hand_overs and hand_overs[-1].header == closing else min(epochs)
         need(closing is None or counted <= closing.epoch + 1, "its committee had closed before")
         return record.proven(self.prefix, epoch, receipt, signed)

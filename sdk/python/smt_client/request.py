@@ -1,7 +1,7 @@
 """Request ids, which make it harmless to sign a payment or a call twice.
 
 An id is a UUID of version 7 (RFC 9562), whose first six bytes are milliseconds since 1970. Replicas
-remember the ids that have been used, and refuse all ids of a time that they have forgotten.
+remember the ids that have been used, and refuse any id that is older than those that they remember.
 """
 
 import re

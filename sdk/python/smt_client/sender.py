@@ -68,7 +68,7 @@ class Request:
         """Gives the request up if the error of its submission says that retrying cannot help."""
         if error.kind == "ended":
             self.result = self.error("ended", error.message, from_node=True)
-        # The endpoint may remember the id's time although too few other replicas do.
+        # An id that passed the look-up can still be `too_old`, if other replicas have forgotten it.
         elif error.kind == "too_old":
             self.note_too_old()
 
@@ -79,7 +79,7 @@ class Request:
             self.result = self.error("too_old", _TOO_OLD, from_node=True)
 
     def interrupted(self, cause: SmtError, deadline: Deadline) -> SmtError:
-        """Returns the error for a request whose rounds `cause` has ended."""
+        """Returns the request's error after `cause` has interrupted its rounds."""
         if self.attempts or cause.kind == "timeout":
             return self.unknown(cause, deadline)
         return self.error(cause.kind, cause.message, retryable=cause.retryable, final=cause.final)

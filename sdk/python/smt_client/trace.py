@@ -13,9 +13,10 @@ _PAUSE_SECONDS = 0.4
 async def until_complete(
     endpoints: Endpoints, signer: Signer | None, deadline: Deadline, **query: str
 ) -> None:
-    """Waits until the trace that `query` names is complete, and raises if it has a refusal.
+    """Polls `smt_getTrace` until all that the call in `query` has sent has an outcome.
 
-    The call itself has succeeded, so neither error is of a kind that would make the user call anew.
+    It raises only `message_refused` or `messages_pending`, because the call itself has succeeded,
+    and another kind of error could make the user call again.
     """
     details = {**query, "signed": True}
 

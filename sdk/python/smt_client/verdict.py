@@ -50,7 +50,8 @@ def verify(
         (number, committee_digest) == (network.number, committee.digest),
         "it is of another network or committee",
     )
-    # The keys of a closed committee may have leaked, and its successor signs any verdict anew.
+    # Refuse a closed committee, whose keys may have leaked. Its successor can sign the verdict
+    # again.
     need(succession.closing(committee) is None, "the committee that signed has closed since")
     committee.check_quorum(votes)
     return ran

@@ -347,7 +347,7 @@ class AsyncWallet:
         return self._known_sender
 
     def _request(self, payee: Address, amount: int, memo: str | bytes, id: str) -> Request:
-        """Validates a payment's arguments. No node would accept others, so errors are final."""
+        """Validates a payment's arguments. Errors are final, because nodes would refuse it too."""
         request_id = parse_id(id)
         try:
             _, address = split_address(payee)

@@ -94,7 +94,7 @@ class Watchdog:
             self._epoch, self._epoch_seconds = info.get("epoch"), min(abs(epoch_ms), 60_000) / 1000
 
     def tick(self, pending: Sequence[tuple[str, float]], has_subscriptions: bool) -> str:
-        """Returns `leave`, `probe` or `wait`.
+        """Advances the time by one tick, and returns what to do: `leave`, `probe` or `wait`.
 
         `pending` has the method of each unanswered request, and the time that `sent` gave it.
         """

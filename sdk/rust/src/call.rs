@@ -2,8 +2,9 @@
 //!
 //! Each call has a seq in a [`Lane`], and the shard runs each seq at most once.
 //!
-//! - A call with a request id has a lane of its own, which follows from the id. So it runs at most
-//!   once however often it is signed, and its outcome comes from a quorum's verdict.
+//! - A call with a request id has a lane of its own, which is derived from the id. So it runs at
+//!   most once however often it is signed, and its outcome comes from a quorum's
+//!   [verdict](smt_types::verdict::Verdict).
 //! - A call without an id continues the caller's last lane. It is signed once and resent as the
 //!   same bytes, and its outcome is the endpoint's word.
 
@@ -42,7 +43,8 @@ const UNSENT: &[&str] =
 /// The error kinds with which an endpoint turns a call away without accepting it.
 const TURNED_AWAY: &[&str] =
     &["access_denied", "ended", "expires_too_late", "no_gas", "unknown_object"];
-/// The words in a verdict that name a failure of the program, and not its own refusal.
+/// The error kinds in a verdict which mean that the program has failed, rather than refused the
+/// call.
 const FAILURES: &[&str] =
     &["invalid_arguments", "out_of_fuel", "panicked", "trapped", "unknown_method"];
 
@@ -66,7 +68,7 @@ pub(crate) struct Terms<'a> {
 
 impl Connection {
     /// Makes a call without a request id. The key's next call continues the lane only if this one
-    /// has run, because its seq is otherwise in doubt.
+    /// has run, because it is otherwise unknown whether its seq is used.
     pub(crate) async fn operate(&self, signer: &Checked, terms: Terms<'_>) -> Result<Outcome> {
         let (start, shared) = (Instant::now(), self.objects().shared(terms.object));
         check_length(terms.arguments)?;
@@ -225,7 +227,7 @@ impl Connection {
                 return Err(Setback::Claim(Error::new("too_old", text)));
             }
             (Err(_), Err(error)) if is_turned_away(&error, deadline) => {
-                // This is one endpoint's word, so let a repeat ask another endpoint.
+                // The refusal is unproven, so switch endpoints in case the user repeats the call.
                 self.leave_endpoint();
                 return Err(Setback::End(Error { retryable: false, ..error }));
             }
@@ -257,8 +259,8 @@ fn setback(error: Error, deadline: Instant) -> Setback {
     }
 }
 
-/// Returns the outcome of `operation`, given the attempt with its id that `ran`, if any. Only the
-/// text of a failure is taken from the unsigned `reply`.
+/// Returns the outcome of `operation` from its verdict. `ran` is the call that has run under its
+/// id, if any. Only the text of a failure is taken from the unsigned `reply`.
 fn proven_outcome(operation: &Operation, ran: Option<&RanCall>, reply: &Value) -> Result<Outcome> {
     let Some(ran @ &RanCall { ordinal, .. }) = ran else {
         return Err(Error::proven("expired", "the call has expired without running"));
@@ -295,7 +297,8 @@ fn params(signed: &SignedOperation) -> Value {
 }
 
 /// Returns whether the endpoint has refused to accept a call, and waiting until `deadline` would
-/// not help. It runs a guest's call as a trial first, and marks a failure of that trial as `tried`.
+/// not help. The endpoint runs a [guest's](smt_types::gas::Role) call as a trial first, and marks a
+/// failure of that trial as `tried`.
 fn is_turned_away(error: &Error, deadline: Instant) -> bool {
     let wait = error.number("retry_after_ms").map_or(RATE_WAIT, Duration::from_millis);
     let is_out_of_time =

@@ -71,7 +71,7 @@ pub struct Connection {
     timeout: Option<Duration>,
     /// The signer that logs in when a request needs a login.
     reader: Option<Checked>,
-    /// If set, new objects join the family of this address.
+    /// If set, new objects join the [family](smt_types::Address::family) of this address.
     pub(crate) near: Option<Address>,
     /// Whose gas pays for calls of objects other than the registry.
     pub(crate) payer: Payer,
@@ -195,8 +195,8 @@ impl Connection {
         self.timeout
     }
 
-    /// Ends all calls and watches with the error `closed`, or with `outcome_unknown` if they have
-    /// signed something.
+    /// Closes the connection and all its clones for good. Calls and watches end with the error
+    /// `closed`, or with `outcome_unknown` if they have already signed a payment or an operation.
     pub fn close(&self) {
         self.inner.is_closed.send_replace(true);
         if let Some(endpoint) = lock(&self.inner.route).endpoint.take() {
@@ -243,9 +243,7 @@ impl Connection {
         let send = |endpoint: Arc<Endpoint>, login| async move {
             endpoint.socket.call(method, params, login).await
         };
-        // If the user has set no timeout, only the socket's own timeouts apply. With `false`,
-        // `logged_in` signs a login only if the endpoint asks for one, and then sends the call
-        // again.
+        // If the user has set no timeout, only the socket's own timeouts apply.
         self.within(self.deadline(TIMEOUT_MAX), self.logged_in(false, send)).await
     }
 
@@ -396,7 +394,8 @@ impl Connection {
                 (self.endpoint_count() > 1).then(|| lock(&self.inner.route).switches.clone());
             match Box::pin(self.open(index, url, switches)).await {
                 Ok(endpoint) => return self.install_endpoint(endpoint),
-                // Start over, so that a slow endpoint gets its full time if no other one answers.
+                // The endpoint may be merely slow. Start over, so that it gets its full time if no
+                // other one answers.
                 Err(error) if is_late(&error) && spare > 0 => {
                     spare -= 1;
                     failures.clear();

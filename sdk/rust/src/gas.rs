@@ -97,7 +97,6 @@ impl SharedObject {
             endpoint.socket.call("smt_simulate", params, login).await
         };
         let attempt = || async {
-            // With `true`, the client logs in without waiting for the endpoint to ask.
             let reply = self.connection.logged_in(true, send).await?;
             let (answer, price) =
                 (read_answer(&reply)?, optional_field(&reply, "price")?.unwrap_or(0));

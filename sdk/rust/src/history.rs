@@ -3,7 +3,8 @@
 //! An endpoint lists the payments from and to an account in pages of [`HistoryEntry`]s. A cursor is
 //! a hex string that marks a position in the list, and later entries have greater cursors.
 //!
-//! All receipts come from the account's own shard, so no other shard can hold a stream up.
+//! All receipts come from the account's own shard, so a failure of another shard cannot stall a
+//! stream.
 
 use crate::connection::{DEFAULT_TIMEOUT, Retry};
 use crate::error::{bad_reply, digest_field, field, hex_field, list, optional_field, unreadable};
@@ -135,8 +136,8 @@ impl Connection {
     }
 
     /// Streams an account's history as the endpoint reports it, newest first. Pages are fetched on
-    /// demand. The stream ends after an error, which is `pruned` if the nodes cannot go back to the
-    /// network's founding.
+    /// demand. The stream ends after an error, which is `pruned` if the nodes' history does not
+    /// reach back to the genesis.
     pub fn history(&self, address: Address) -> Watch<HistoryEntry> {
         let connection = self.clone();
         // The state is `None` at the end, `Some(None)` before the first page, and otherwise holds
@@ -155,8 +156,8 @@ impl Connection {
     /// Streams all changes of an account's balance, oldest first and without end. Each has a
     /// verified receipt, so an endpoint cannot invent a change, but it can hide or repeat one.
     ///
-    /// The stream begins after the cursor `after`, or with `None` at the network's founding. With
-    /// `"oldest"` it accepts the part that the endpoint has. Store a change's cursor once you have
+    /// The stream begins after the cursor `after`, or with `None` at the genesis. With `"oldest"`
+    /// it begins at the oldest entry that the endpoint has. Store a change's cursor once you have
     /// handled it, and [`Watch::cursor`] while the account is idle. Ignore ids that you have seen.
     ///
     /// # Errors
@@ -306,7 +307,7 @@ struct Follower {
     address: Address,
     /// The one kind of change to deliver, if the others are left out.
     only: Option<ChangeKind>,
-    /// Whether the stream may begin later than the network's founding.
+    /// Whether the stream may begin later than the genesis.
     accepts_part: bool,
     /// The cursor up to which all changes have been delivered, according to the endpoints. It is
     /// empty at the beginning.

@@ -1,8 +1,8 @@
 //! The state that a connection keeps for each object, so that reads and calls stay in order.
 //!
 //! Reads must never go back in time, even after a failover to a slower replica. So the connection
-//! remembers the highest ordinal that an endpoint has reported, and requires later reads to be at
-//! least as new.
+//! remembers the highest [ordinal](smt_types::log::ordinal) that an endpoint has reported, and
+//! requires later reads to be at least as new.
 //!
 //! A dishonest endpoint could report an ordinal that does not exist, which would block all later
 //! reads. The client recovers with a [confirmed read](crate::Answer::confirmed). Such a read is

@@ -7,11 +7,12 @@
 //! one. The client verifies these hand-overs, and keeps them in memory.
 //!
 //! The keys of a closed committee may have leaked. So once the client knows a hand-over, it refuses
-//! verdicts, state proofs and objects' replies that the old committee has signed, unless they use
-//! the header with which that committee closed. The old committee's payment receipts remain valid,
-//! so its keys can forge one, provided that it is dated before the hand-over.
+//! [verdicts](Verdict), state proofs and objects' replies that the old committee has signed, unless
+//! they use the header with which that committee closed. The old committee's payment receipts
+//! remain valid, so its keys can forge one, provided that it is dated before the hand-over.
 //!
-//! A [`HistoryReceipt`] from before a restart must lead to a last header, which the genesis names.
+//! A [`HistoryReceipt`] from before a restart must link to one of the old network's last headers,
+//! which the genesis lists.
 
 use crate::error::{bad_reply, decode, hex_field, unreadable};
 use crate::{Error, Payment, Prefix, Result, lock};
@@ -207,8 +208,9 @@ impl Network {
         Ok((receipt, record))
     }
 
-    /// Runs `verify` with what vouches for a history receipt, and then learns its new hand-overs.
-    /// Fails if the known hand-overs assign its header's epoch to another committee.
+    /// Runs `verify` with the [`Authority`] for a history receipt, and then learns the receipt's
+    /// new hand-overs. Fails if the known hand-overs assign its header's epoch to another
+    /// committee.
     fn with_authority<T>(
         &self,
         receipt: &HistoryReceipt,
@@ -235,7 +237,8 @@ impl Network {
             Record::Credit(credit) => {
                 Payment::of_credit(self.prefix(), receipt.header.network, &credit, epoch, bytes)
             }
-            // Before a split, the payer may have been in the payee's shard.
+            // A restart may have split a shard. Before that, payer and payee shared it, so the
+            // payment needed no credit.
             Record::Payment(signed) if receipt.header.network != self.genesis.network => {
                 Payment::new(self.prefix(), &signed, epoch, bytes)
             }
@@ -310,9 +313,9 @@ impl Network {
         if succession.at(since).digest() != receipt.header.committee {
             return Err(ReceiptError::Foreign.into());
         }
-        // An honest replica's record names at most the epoch after its committee's last. One such
-        // record is enough, because a faulty signer could otherwise spoil a genuine receipt by
-        // overstating its epoch.
+        // Refuse a receipt if all its signers claim an epoch later than the one after their
+        // committee's last, as no honest replica does. One plausible epoch is enough, because a
+        // faulty signer could otherwise spoil a genuine receipt by overstating its epoch.
         if let Some(closed) = succession.hand_over_after(since).map(|last| last.header.epoch)
             && receipt.applied.iter().all(|part| part.open_epoch.0 > closed.0.saturating_add(1))
         {

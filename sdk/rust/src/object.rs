@@ -1,7 +1,7 @@
 //! The client through which an application uses a shared object.
 //!
-//! Reads [never go back in time](crate::lane). An endpoint that has no state as new as the last
-//! read's is behind.
+//! Reads [never go back in time](crate::lane). An endpoint is *behind* if its state is older than
+//! that of the last read.
 
 use crate::call::{Terms, check_length};
 use crate::connection::DEFAULT_TIMEOUT;
@@ -92,8 +92,8 @@ impl SharedObject {
         SharedObject { waits_for_messages: true, ..self.clone() }
     }
 
-    /// Waits for the messages of a call that began at `start`, if this client does. `name` and
-    /// `value` identify the call in the request for its trace.
+    /// Waits for the messages of a call that began at `start`, if `waits_for_messages` is set.
+    /// `name` and `value` identify the call in the request for its trace.
     async fn wait_for_messages(&self, start: Instant, name: &str, value: String) -> Result<()> {
         if !self.waits_for_messages {
             return Ok(());
@@ -210,8 +210,6 @@ impl SharedObject {
     async fn read_once(&self, method: u32, arguments: &str, confirmed: bool) -> Result<Vec<u8>> {
         let mut params =
             json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
-        // Before a confirmed read, set aside the highest ordinal seen so far. `Shared::confirmed`
-        // later replaces it with the read's ordinal, whereas `saw` can only raise it.
         let unconfirmed = confirmed.then(|| self.shared.begin_confirmed_read());
         match unconfirmed {
             Some(_) => params["read"] = json!("confirmed"),

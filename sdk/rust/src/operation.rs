@@ -17,8 +17,8 @@ pub struct Operation {
     /// The account or object that signed the operation, paid, or sent the message. For a scheduled
     /// call, this is the object itself.
     pub caller: Address,
-    /// The operation's sequence number. Signed calls are numbered within their caller's lane, and
-    /// all other operations within the object's queue.
+    /// The operation's sequence number. Signed calls are numbered within their caller's
+    /// [lane](smt_types::operation::LaneId), and all other operations within the object's queue.
     pub seq: u64,
     /// The method's id.
     pub method: u32,

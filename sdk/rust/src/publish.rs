@@ -13,9 +13,9 @@ use smt_types::registry::{
 use tokio::time::Instant;
 
 impl Connection {
-    /// Returns the address of the registry in the endpoint's shard, or in the shard that
-    /// [`near`](Self::near) has chosen. The address is checked, so that an endpoint cannot trick
-    /// the client into signing calls to another object.
+    /// Returns the address of the [registry](smt_types::registry) in the endpoint's shard, or in
+    /// the shard that [`near`](Self::near) has chosen. The address is checked, so that an endpoint
+    /// cannot trick the client into signing calls to another object.
     pub async fn registry(&self) -> Result<Address> {
         let start = Instant::now();
         let network = self.network().await?;

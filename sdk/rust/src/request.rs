@@ -49,7 +49,7 @@ pub enum RequestStatus {
     Unused,
     /// A payment has used the id, but the endpoint has not sent its receipt yet.
     Pending,
-    /// Replicas have forgotten the id's time, or have deleted the receipt.
+    /// The id is older than any that replicas remember, or they have deleted its receipt.
     TooOld,
     /// This payment, cancellation or revocation has used the id.
     Used(Box<Payment>),
@@ -58,9 +58,9 @@ pub enum RequestStatus {
 impl Connection {
     /// Makes a request id for payments from `address`, or for calls of the object at `address`.
     ///
-    /// The id is dated at the later of this device's clock and a verified header of that address's
-    /// shard, so no endpoint can spoil it. If no header arrives within two seconds, the device's
-    /// clock is used.
+    /// The id's time is the later of this device's clock and the time in a verified header of that
+    /// address's shard, so no endpoint can falsify it. If no header arrives within two seconds, the
+    /// device's clock is used.
     pub async fn new_id(&self, address: Address) -> RequestId {
         let timeout = self.timeout().map_or(HEADER_TIMEOUT, |own| own.min(HEADER_TIMEOUT));
         let lag_us = self.repeat(Instant::now() + timeout, || self.clock_lag_us(address)).await;

@@ -41,7 +41,7 @@ const GRACE: Duration = Duration::from_secs(5);
 /// The time without any message after which the socket counts as dead. A node pings every 20
 /// seconds.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The message of the error with which the watchdog ends a socket.
+/// The message of the error with which the [`Watchdog`] ends a socket.
 const LATE_MESSAGE: &str = "the endpoint is late";
 /// The maximum number of calls in flight. It stays below the 256 calls per socket that a node
 /// processes at a time, because further calls would wait unread and appear to have timed out.
@@ -504,8 +504,8 @@ fn late() -> Error {
     Error::transient("no_answer", LATE_MESSAGE)
 }
 
-/// Returns whether we have left an endpoint early. It may be merely slow, so a caller that tries
-/// each endpoint once does not count that attempt.
+/// Returns whether `error` means that the watchdog has left a late endpoint. The endpoint may be
+/// merely slow, so a caller that tries each endpoint once does not count that attempt.
 pub(crate) fn is_late(error: &Error) -> bool {
     error.is(&["no_answer"]) && error.message == LATE_MESSAGE
 }

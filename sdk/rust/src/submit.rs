@@ -16,8 +16,8 @@ pub(crate) const WAIT_MS: u64 = 5_000;
 
 impl Connection {
     /// Submits a payment that is already signed, for example by a cold key, until it is final. If
-    /// another attempt with the same request id and terms has paid, this returns that one. For a
-    /// cancellation or revocation, it returns whatever has used the id.
+    /// another attempt with the same request id and terms has paid, this returns that payment. For
+    /// a cancellation or revocation, it returns whatever has used the id.
     ///
     /// # Errors
     /// Those of [`Wallet::pay`](crate::Wallet::pay). In addition, `seq_used`, `void` and `pruned`
@@ -111,7 +111,8 @@ impl Connection {
             match found.statuses.remove(0) {
                 RequestStatus::Used(payment) => return Ok(*payment),
                 RequestStatus::Pending => return Err(pending().into()),
-                // The id may have paid with these very bytes, whose receipt outlasts the id.
+                // The seq is used, perhaps by this very payment. Submit it anyway, because a node
+                // may still have its receipt after forgetting the id.
                 RequestStatus::TooOld if found.next_seq > terms.seq.0 => {}
                 RequestStatus::TooOld if terms.intent() != Intent::Revoke => {
                     return Err(Setback::Claim(too_old()));

@@ -10,8 +10,9 @@ use std::time::Duration;
 const PAUSE: Duration = Duration::from_millis(400);
 
 impl Connection {
-    /// Waits until the trace that `query` names is complete, and fails if it has a refusal. The
-    /// call itself has succeeded, so neither error is of a kind that would make the user call anew.
+    /// Polls `smt_getTrace` until all messages of the call in `query` have an outcome. Fails with
+    /// `message_refused` or `messages_pending`. The call itself has succeeded, so neither kind
+    /// tells the user to call again.
     pub(crate) async fn wait_for_messages(&self, query: &Value) -> Result<()> {
         let poll = async {
             loop {

@@ -161,8 +161,8 @@ impl Wallet {
     }
 
     /// Works like [`cancel`](Self::cancel), but also for an id that is `too_old`. The state
-    /// `Revoked` proves only that the id will never pay again. Whether it has paid before, the
-    /// archive shows.
+    /// `Revoked` proves only that the id will never pay again. Only the archive shows whether it
+    /// has paid before.
     pub async fn revoke(&self, id: RequestId) -> Result<Payment> {
         self.withdraw(id, smt_types::Payment::revocation).await
     }
@@ -264,7 +264,8 @@ impl Wallet {
         if first.intent() != Intent::Pay {
             deadline = deadline.min(start + CANCEL_QUEUE_MAX);
         }
-        // Going on without the turn is safe, because the queue only prevents competition for seqs.
+        // If the wait for the key's earlier payments times out, go on anyway. The queue only
+        // prevents competition for seqs.
         let turn = connection.within(deadline, async { Ok(queue.lock().await) }).await;
         let mut requests: Vec<_> = all.into_iter().map(Request::new).collect();
         let sender = Sender::new(connection, network, &self.signer, payer, &mut requests);

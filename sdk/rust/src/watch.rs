@@ -1,7 +1,7 @@
 //! Turns an endpoint's subscriptions into streams that survive lost connections.
 //!
-//! The new endpoint may lag behind the old one. So a stream refuses events with a lower ordinal
-//! than those it has already seen.
+//! After a failover, the new endpoint may lag behind the old one. So a stream refuses events with a
+//! lower [ordinal](smt_types::log::ordinal) than those it has already seen.
 
 use crate::connection::{DEFAULT_TIMEOUT, Endpoint, Retry};
 use crate::error::field;

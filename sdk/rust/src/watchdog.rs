@@ -14,7 +14,8 @@ use tokio::time::Instant;
 pub(crate) const TICK: Duration = Duration::from_millis(250);
 /// How long an endpoint may take to accept a socket or to answer, and how overdue its cut may be.
 pub(crate) const LATE: Duration = Duration::from_secs(2);
-/// If this many switches have not helped, the network is slow, and more would only add load.
+/// The most switches to another endpoint in a row. If that many have not helped, the network is
+/// slow, and more would only add load.
 pub(crate) const SWITCHES_MAX: usize = 2;
 /// The interval between probes, which request `smt_nodeInfo` to learn the endpoint's epoch.
 const PROBE: Duration = Duration::from_secs(1);
@@ -45,8 +46,8 @@ impl Allowance {
     }
 }
 
-/// A connection's allowances. There are two, so that the late answers of a busy shard do not use up
-/// the switches that get a client away from a hung replica.
+/// A connection's allowances. There are two, so that a busy shard's late answers do not use up the
+/// switches that are needed to leave a hung replica.
 #[derive(Clone, Default)]
 pub(crate) struct Switches {
     /// For an endpoint whose socket, probe or cut is late.

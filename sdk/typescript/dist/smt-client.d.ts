@@ -224,8 +224,8 @@ declare class SmtError extends Error {
      */
     readonly final: boolean;
     /**
-     * Values for programs. The error of a payment or call has its `request_id`, and `signed`, which
-     * tells whether this invocation has signed an attempt.
+     * Details for the application's code. The error of a payment or call has its `request_id`, and
+     * `signed`, which tells whether this invocation has signed an attempt.
      */
     readonly details: Readonly<Record<string, string>> & {
         readonly signed?: boolean;
@@ -1140,7 +1140,7 @@ interface Ancestor {
     hash: string;
     fee: bigint;
     level: number;
-    /** The digest of each shard's last header. An old record counts only with a path to one. */
+    /** The digest of each shard's last header. A receipt from that network must have one of them. */
     lastHeaders: Uint8Array[];
 }
 /** Why an object has refused a payment. */

@@ -1,8 +1,8 @@
 // Signs calls of shared objects (operations), and submits them until their outcome is known. Each
 // `Connection` has one `Calls`, which all clients of objects on that connection share.
 //
-// A call with a request id is seq 0 of a lane that follows from the id, so it runs at most once
-// however often it is signed. Only a verified verdict of the object's shard decides it.
+// A call with a request id is seq 0 of a `Lane` that is derived from the id, so it runs at most
+// once however often it is signed. Only a verified verdict (`verdict.ts`) proves its outcome.
 //
 // A call without an id is signed only once, and every retry sends the same bytes. Its outcome is
 // the endpoint's word. Such calls of one key to one object share a lane, so they run in the order
@@ -14,7 +14,7 @@
 //
 // An endpoint can *turn away* a call instead of passing it to the log, for example if nobody pays
 // for it, or if the caller is a guest and the call fails in a trial run. That would block the later
-// calls in its lane, so a guest signs one call at a time.
+// calls in its lane, so a guest signs one call at a time. `docs/build/gas.md` explains guests.
 //
 // This file also tracks the highest ordinal seen for each object, so that reads never go back in
 // time.
@@ -135,7 +135,7 @@ const TURNED_AWAY = [
   ...["ended", "no_gas", "rate_used_up", "unknown_object", "expires_too_late"],
   ...["request_too_large", "bad_signature", "invalid_terms"],
 ];
-/** The failures of a call that are not a refusal. The first two are names for the same one. */
+/** The failures of a call that are not a refusal. The first two mean the same. */
 const FAILURES = [
   ...["unknown_method", "no_such_method"],
   ...["invalid_arguments", "out_of_fuel", "panicked", "trapped"],
@@ -434,7 +434,7 @@ export class Calls {
   }
 }
 
-/** Returns the place of every attempt at the call with this request id. */
+/** Returns the lane, seq and expiry that all attempts at the call with this request id share. */
 export const placeOf = (id: string) => ({
   lane: digest("smt 2027-01-03 request lane", idBytes(id)).subarray(0, 8),
   seq: 0,

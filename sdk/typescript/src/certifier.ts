@@ -31,7 +31,6 @@ export async function certifiedHeader(
     signature: bytesOf(signed.ed25519, 64),
     jub: bytesOf(signed.jub, 64),
   }));
-  // This checks the quorum's signatures. From a closed committee it accepts only the last header.
   succession.certify(header, signatures);
   return header;
 }

@@ -3,7 +3,8 @@
 // - A request id that is dated too early is refused as too old. So `newId` dates it at the later of
 //   the device's time and the time of a certified header. One endpoint cannot forge that time.
 // - A call without an id expires by the shard's time, so `aheadMs` also corrects a device whose
-//   clock is ahead. Only the endpoint's word can show that, because every header is in the past.
+//   clock is ahead. It has to believe the endpoint, because a header cannot prove that a clock is
+//   ahead.
 //
 // A measurement is reused only for a minute, because the difference changes: a shard whose time is
 // ahead of the real time advances it at half speed.

@@ -218,8 +218,8 @@ export class Connection {
   }
 
   /**
-   * Moves to the next endpoint after an error that we pass on without proof, so that the user's
-   * repeat gets a second opinion. @internal
+   * Moves to the next endpoint after an error that we pass on without proof, so that another
+   * endpoint answers if the user tries again. @internal
    */
   leave(cause: SmtError): void {
     this.#link.leave(cause);

@@ -40,8 +40,8 @@ export function distrust(error: unknown): never {
 }
 
 /**
- * Creates the error for an answer that an honest endpoint gives for a short while. The connection
- * leaves the endpoint only if that goes on. `cause` is the endpoint's word.
+ * Creates the error for a temporary answer, such as `not_yet`, that an honest endpoint can give.
+ * The connection leaves the endpoint only if that goes on. `cause` is the kind of that answer.
  */
 export const unsettled = (cause: string, message: string): SmtError =>
   new SmtError("unsettled", message, true, { cause });

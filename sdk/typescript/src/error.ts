@@ -17,8 +17,8 @@ export class SmtError extends Error {
    */
   readonly final: boolean = false;
   /**
-   * Values for programs. The error of a payment or call has its `request_id`, and `signed`, which
-   * tells whether this invocation has signed an attempt.
+   * Details for the application's code. The error of a payment or call has its `request_id`, and
+   * `signed`, which tells whether this invocation has signed an attempt.
    */
   readonly details: Readonly<Record<string, string>> & { readonly signed?: boolean };
 

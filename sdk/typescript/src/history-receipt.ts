@@ -45,9 +45,9 @@ export const isHistoryReceipt = (receipt: Uint8Array): boolean =>
  *
  * `authority` supplies the network's parameters and committees. The header must come from the shard
  * of `account`, or without `account` from the payer's or the payee's shard. With `mustBeSigned`, a
- * credit is rejected, and only a signed payment is accepted. With `refuseClosed`, only the last
- * header of a committee that is known to have closed counts. A receipt from before a restart must
- * lead to a last header, which the genesis names.
+ * credit is rejected, and only a signed payment is accepted. With `refuseClosed`, a committee that
+ * is known to have closed is trusted only for its last header. A receipt from before a restart must
+ * have its shard's last header in the old network, as the genesis lists it.
  */
 export function readHistoryReceipt(
   receipt: Uint8Array,

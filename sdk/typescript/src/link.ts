@@ -224,7 +224,8 @@ export class Link {
       socket = new this.#Socket(...socketArguments(this.#url));
     } catch {
       const url = this.#url;
-      // Browsers throw for `ws:` on a page with TLS. Callers make their first requests after this.
+      // Browsers throw for `ws:` on a page with TLS. Report that from a timer, so that the callers'
+      // first requests get the error too.
       if (globalThis.location?.protocol === "https:")
         setTimeout(() => this.#ruleOut(url, forbidden("a page with TLS needs a wss:// endpoint")));
       return this.#openNext();
@@ -279,7 +280,8 @@ export class Link {
 
   #openNext(): void {
     this.generation++;
-    // A round of all endpoints takes no longer than the pause at a single one.
+    // Divide the limit, so that trying all endpoints takes no longer than the pause at a single
+    // one.
     const pause = Math.min(20 * 2 ** this.#failures++, PAUSE_MS_MAX / this.endpoints);
     this.#schedule(pause * (0.5 + Math.random()), () => this.#open());
   }

@@ -9,7 +9,7 @@ import { termsDigest } from "./wallet-request.js";
 /** The open ids of a page whose browser blocks storage. They last until the page is closed. */
 const unstored = new Map<string, string | undefined>();
 
-/** The place of the open id for one set of terms. @internal */
+/** Stores the open id for one payee, amount and memo. @internal */
 export class OpenId {
   readonly #name: string;
 

@@ -156,7 +156,6 @@ export class Pager<T> {
       show({ items, next: isSameCursor(next, range.until) ? null : next }, ordinal);
     };
     stopWatching(watcher);
-    // A `Feed` subscribes to the getter, and passes on each answer with its ordinal.
     watcher.feed = new Feed(this.#query(range), received, failed);
   }
 

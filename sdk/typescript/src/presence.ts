@@ -237,7 +237,6 @@ class SessionKeeper {
     if (this.#will && Math.abs(signedAt - this.#will.signedAt) < RENEWAL_MS)
       return this.#will.session;
     const session = this.#will?.session ?? crypto.getRandomValues(new BigUint64Array(1))[0]!;
-    // `signAlone` signs the call in a lane of its own, and does not send it.
     const signing = connection
       .calls()
       .signAlone(this.#signer, { ...unsignedCall(address, LEAVE, [session]), payer }, options);

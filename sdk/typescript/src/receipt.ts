@@ -74,7 +74,7 @@ export interface Ancestor {
   hash: string;
   fee: bigint;
   level: number;
-  /** The digest of each shard's last header. An old record counts only with a path to one. */
+  /** The digest of each shard's last header. A receipt from that network must have one of them. */
   lastHeaders: Uint8Array[];
 }
 
@@ -173,7 +173,6 @@ export function readReceipt(
   );
 
   const succession = authority.succession(shard);
-  // `follow` verifies the hand-overs, and returns the committees from the genesis onwards.
   const chain = succession.follow(handOvers);
   const newest = chain.at(-1)!;
   // The signers are the committee that the last hand-over appoints, or the one that it closes.
@@ -190,8 +189,9 @@ export function readReceipt(
   // A replica can sign its applied record for a payment in its committee's last cut after that cut.
   // So a closed committee's records can name the next committee's first epoch, but no later epoch.
   need(committee === newest || epoch <= newest.since, "its committee had closed before");
-  // The receipt could omit or contradict a hand-over that we know. One timely record is enough
-  // here, because a faulty signer could otherwise spoil a genuine receipt by overstating its epoch.
+  // The receipt could omit or contradict a hand-over that we know. One applied record with an
+  // allowed epoch is enough here, because a faulty signer could otherwise spoil a genuine receipt
+  // by overstating its epoch.
   const closed = succession.handOvers[chain.indexOf(committee)]?.header.epoch;
   need(
     equalBytes(succession.at(committee.since).digest, committee.digest) &&

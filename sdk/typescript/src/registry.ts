@@ -80,7 +80,8 @@ export async function create(
   const near = options?.near === undefined ? undefined : addressBytes(options.near, address_prefix);
   const call = await registryCaller(connection, signer, wait, near);
   const values = init(address_prefix);
-  // The last two arguments are optional, but `near` can only follow the initialiser's arguments.
+  // The last two arguments are optional and positional. So with `near`, the initialiser's arguments
+  // are sent even if there are none.
   const answer = await call(
     CREATE,
     name,

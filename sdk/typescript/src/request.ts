@@ -1,8 +1,8 @@
 // Request ids, which make it harmless to sign a payment or a call twice. Replicas remember the ids
 // that an account has used, so this library stores nothing.
 //
-// An id is a UUID of version 7 (RFC 9562), so it begins with its time. A replica that has forgotten
-// a time refuses all ids of that time.
+// An id is a UUID of version 7 (RFC 9562), so it begins with its time. Replicas forget old ids, and
+// then refuse every id that is as old.
 import { bytesToHex, concatBytes, hexToBytes, randomBytes } from "@noble/hashes/utils.js";
 import { SmtError } from "./error.js";
 

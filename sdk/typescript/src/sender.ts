@@ -137,7 +137,7 @@ export class Sender {
         return [error];
       });
       this.#acceptAll(due, replies);
-      // The endpoint may remember an id's time although too few other replicas do.
+      // An id that passed the look-up can still be `too_old`, if other replicas have forgotten it.
       due.filter((_, at) => isKind(replies[at], "too_old")).forEach(noteTooOld);
       for (const [at, request] of due.entries())
         if (isKind(replies[at], "ended"))
@@ -146,7 +146,8 @@ export class Sender {
       if (hasSignedAnew && ++vainRounds % VAIN_ROUNDS_MAX === 0)
         throw badReply("it has caused too many signatures in vain");
       const error = replies.find((reply) => reply instanceof Error);
-      // Rivals do best at one endpoint, so do not leave it at once.
+      // Devices that pay from one account collide least at one endpoint, so do not leave it at
+      // once.
       if (isKind(error, ...RIVALRY)) throw unsettled(error.kind, error.message);
       distrust(error ?? unsettled("pending", "the endpoint has sent no receipt"));
     };
@@ -154,7 +155,7 @@ export class Sender {
     this.#leaveAfterError(requests);
   }
 
-  /** Leaves an endpoint whose word has ended a request, because it could block every repeat. */
+  /** Switches endpoints if a request has failed, because a liar could fail every later try too. */
   #leaveAfterError(requests: PaymentRequest[]): void {
     const error = requests.map(({ outcome }) => outcome).find((one) => one instanceof SmtError);
     if (error) this.#connection.leave(error);
@@ -200,7 +201,7 @@ export class Sender {
     for (const request of unused) request.outcome = new SmtError("insufficient_funds", message);
   }
 
-  /** Gives the requests attempts at consecutive seqs. Returns whether any of these is new. */
+  /** Signs the requests at consecutive seqs. Returns whether any signature is new. */
   async #sign(requests: PaymentRequest[], firstSeq: bigint, deadline: Deadline): Promise<boolean> {
     let hasSignedAnew = false;
     for (const [at, request] of requests.entries()) {

@@ -8,8 +8,9 @@ import { Deadline, type WaitOptions } from "./wait.js";
 const PAUSE_MS = 400;
 
 /**
- * Waits until the trace that `query` names is complete, and throws if it has a refusal. The call
- * itself has succeeded, so neither error is of a kind that would make the user call anew.
+ * Polls `smt_getTrace` until all that the call in `query` has sent has an outcome. Throws only
+ * `message_refused` or `messages_pending`, because the call itself has succeeded, and another kind
+ * of error could make the user call again.
  */
 export async function waitForMessages(
   connection: Connection,

@@ -74,7 +74,8 @@ export function requestText(request: WalletRequest): string {
  * quotes the text.
  */
 export function parseRequest(text: string): WalletRequest {
-  // A browser drops tabs and line feeds from a link, so a memo with them could be paid twice.
+  // Refuse control characters. A browser drops tabs and line feeds from a link, so one request
+  // could have two different memos, and be paid twice.
   const trimmed = text.replace(/^[\t\n\f\r ]+|(?<![\t\n\f\r ])[\t\n\f\r ]+$/g, "");
   need(!/[\0-\x1f]/.test(trimmed), "it has a control character");
   const [, payee, query] = /^(?:[^#]*#)??smt:([^?]*)\?(.*)$/s.exec(trimmed) ?? [];
@@ -148,9 +149,11 @@ export function checkRequest(request: WalletRequest, network: Network, nowMs: nu
     [network, ...network.ancestors].some(({ hash }) => hash === request.network) &&
     [payee, asset].every((one) => !one || addressPrefix(one) === network.address_prefix);
   if (!isOurs) throw new SmtError("wrong_network", "the request is for another network");
-  // A call with such an id could be kept back, and run long after the user has forgotten it.
+  // A call whose id is in the future could be kept back, and run long after the user has forgotten
+  // it.
   need(!id || idTimeMs(id) <= nowMs + AHEAD_MS_MAX, "its id is dated in the future");
-  // A registry gives away objects, storage and gas, in ways that one line cannot show.
+  // Refuse a registry, because its calls can give away objects, storage and gas in ways that a
+  // wallet cannot show in one line.
   const bytes = payee && addressBytes(payee);
   const isRegistry = bytes && equalBytes(bytes, network.registry(shardOf(bytes, network.level)));
   need(!isRegistry, "its payee is a registry");
@@ -169,7 +172,7 @@ export function termsIn(request: WalletRequest): Terms {
   };
 }
 
-/** Returns the hash of terms that are preceded by `context`. @internal */
+/** Hashes `context` together with the payee, amount and memo. @internal */
 export function termsDigest({ payee, amount, memo }: Terms, context: Uint8Array): Uint8Array {
   const bytes = concatBytes(context, payee, little(8, amount), memo);
   return digest("smt 2027-01-03 wallet request", bytes);

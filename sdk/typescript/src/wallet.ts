@@ -239,7 +239,6 @@ export class Wallet {
     if (wait === "final") return payment;
     const deadline = new Deadline(options);
     if (isObject(addressBytes(payment.payee))) {
-      // `withReply` adds the object's answer to the payment, or returns its refusal as an error.
       const result = withReply(
         payment,
         await fetchReply(

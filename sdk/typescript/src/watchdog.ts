@@ -81,7 +81,10 @@ export class Watchdog {
     this.#epochMs = epoch_ms;
   }
 
-  /** `pending` has the method of each unanswered request, and the time that `sent` gave it. */
+  /**
+   * Advances the time by one tick, and returns what to do with the socket. `pending` has the method
+   * of each unanswered request, and the time that `sent` gave it.
+   */
   tick(
     pending: { method: string; due: number }[],
     hasSubscriptions: boolean,

@@ -123,7 +123,10 @@ export class WebWallet {
     });
   }
 
-  /** Sends a request under its own or an open id, and returns what `verify` makes of the reply. */
+  /**
+   * Sends a request, and returns the result of `verify` for the reply. A request without an id gets
+   * one from `OpenId`.
+   */
   #request<T>(
     proposed: Proposed,
     options: WaitOptions,
@@ -174,14 +177,17 @@ export class WebWallet {
   }
 }
 
-/** Rethrows an error of verifying a reply. Unless it is proven, the request may have happened. */
+/**
+ * Rethrows an error of verifying a reply. An error that is not final becomes `outcome_unknown`,
+ * because the request may have happened.
+ */
 function unproven(error: unknown): never {
   if (error instanceof SmtError && error.final) throw error;
   const cause = error instanceof SmtError ? error : new SmtError("bad_reply", String(error));
   throw outcomeUnknown("the wallet's reply is not verified, so repeat the request", cause);
 }
 
-/** The exchange with one window of the wallet: it says that it is ready, is asked, and replies. */
+/** The exchange with one window of the wallet, which sends "ready", gets a request, and replies. */
 class Channel {
   readonly #popup: Window;
   readonly #origin: string;

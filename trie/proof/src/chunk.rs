@@ -200,8 +200,7 @@ impl Chunk {
 
     /// Verifies that the chunk is the complete content of its position in the trie with this root.
     ///
-    /// This costs about two hashes of 128 bytes per entry. The nodes of each level are hashed
-    /// together with SIMD.
+    /// This costs about two hashes of 128 bytes per entry.
     ///
     /// # Errors
     ///

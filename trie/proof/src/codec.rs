@@ -163,6 +163,7 @@ pub(crate) enum Below {
 }
 
 impl Level {
+    /// Checks that this node has enough children, and that its sum covers its child's.
     fn check_children(&self, depth: u8, below: Below) -> Result<(), ShapeError> {
         let siblings = match &self.off_path {
             OffPath::Siblings(hashes) => present(hashes),

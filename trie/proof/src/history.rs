@@ -213,7 +213,7 @@ fn combine_peaks(peaks: impl DoubleEndedIterator<Item = Hash>) -> Hash {
     peaks.rev().reduce(|right, left| node_hash(&left, &right)).unwrap_or(HistoryRoot::EMPTY.hash)
 }
 
-/// Saturates only on platforms with fewer than 32 bits, which cannot hold a trie anyway.
+/// Converts a count to `usize`, saturating on platforms with fewer than 32 bits.
 fn usize_of_u32(count: u32) -> usize {
     usize::try_from(count).unwrap_or(usize::MAX)
 }

@@ -12,8 +12,7 @@ pub trait Nodes {
     /// A handle for one position.
     type At: Copy;
 
-    /// Returns the depth of the root position. A shard's trie holds only keys that begin with the
-    /// shard's address, so its root depth is the number of trits in that address.
+    /// Returns the depth of the root position.
     fn root_depth(&self) -> u8;
 
     /// Returns the handle of the root position.
@@ -51,8 +50,7 @@ pub struct LeafNode<'a> {
     pub sum: u64,
 }
 
-/// An inner node in the form in which it is hashed. A skip that is too long for one node is split
-/// over two, of which the upper has one child.
+/// An inner node in the form in which it is hashed.
 #[derive(Clone, Copy, Debug)]
 pub struct InnerNode {
     /// The depth of the node's position.

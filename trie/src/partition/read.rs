@@ -10,8 +10,8 @@ use crate::past::{Moment, Moments};
 use smt_trie_proof::{Key, KeyPath, LEADING_TRITS};
 
 impl Partition {
-    /// Returns the moments at which the version `epoch` was retained, or those of the current state
-    /// if `epoch` is `None`.
+    /// Returns the [`Moments`] at which the version `epoch` was retained, or those of the current
+    /// state if `epoch` is `None`.
     ///
     /// Panics if that version is not retained.
     pub(crate) fn moments(&self, epoch: Option<u64>) -> Moments {
@@ -24,7 +24,7 @@ impl Partition {
     }
 
     /// Returns the node `number` as it was at `moment`, by following its stamps back through the
-    /// log.
+    /// [undo log](crate::past).
     #[inline]
     pub(crate) fn node_at(&self, number: u32, moment: Moment) -> &NodeCell {
         let mut node = self.nodes.get(number);

@@ -1,4 +1,5 @@
-//! Finds a private account's notes and history in the shielded pool's log, for the wallet.
+//! Finds a private account's [notes](crate::note) and history in the shielded pool's log, for the
+//! wallet.
 //!
 //! The log lists all deposits and transfers, but hides who owns their notes. So the wallet tries
 //! the account's [`ViewingKey`] on every entry.
@@ -116,7 +117,7 @@ impl Account {
                 let fees = if is_payer { std::mem::take(&mut fees) } else { Amount::ZERO };
                 history.push(Event { entry: index, time_ms: entry.time_ms, amount, fees, kind });
             }
-            // An entry has a root if it adds notes to the tree, and then it takes three leaves.
+            // An entry that adds notes records the tree's new root, and takes three leaves.
             if entry.root.is_some() {
                 scanner.position = scanner.position.saturating_add(3);
             }

@@ -1,5 +1,5 @@
-//! Turns an [`Order`] into a [`Draft`]: which notes a transfer spends, which it creates, and the
-//! inputs of its proof.
+//! Turns an [`Order`] into a [`Draft`]: which [notes](crate::note) a transfer spends, which it
+//! creates, and the inputs of its proof.
 //!
 //! A transfer always spends the account's two largest notes, and returns the remainder as one
 //! change note. So the number of notes shrinks as the account pays. Also, two drafts from the same
@@ -275,7 +275,7 @@ impl Plan {
 type NewNotes = ([Note; 2], [Output; 2]);
 
 /// Creates a note of amount 0, which fills in when the account has fewer than two notes. Observers
-/// cannot tell its nullifier from that of a real note.
+/// cannot tell its [nullifier](Note::nullifier) from that of a real note.
 fn dummy(key: &ViewingKey) -> Result<OwnedNote, DraftError> {
     Ok(OwnedNote::new(&new_note(&key.address(), Amount::ZERO)?, key, 0))
 }

@@ -1,7 +1,7 @@
 //! The keys and the address of a private account in the shielded pool, and their text forms.
 //!
-//! The spending key spends the account's notes, the viewing key finds them, and the private address
-//! lets others pay the account. Each is derived from the one before it:
+//! The spending key spends the account's [notes](crate::note), the viewing key finds them, and the
+//! private address lets others pay the account. Each is derived from the one before it:
 //!
 //! ```text
 //! seed ─BLAKE3→ spending key ─Poseidon→ viewing key ─┬─Poseidon→ owner ──────────────────┬ address

@@ -88,8 +88,7 @@ pub(crate) fn leaf(hidden_owner: Field, amount: Amount) -> Field {
     poseidon(&[hidden_owner, Field::from_u64(amount.0)])
 }
 
-/// The cipher's key is a hash of the X25519 shared secret, the sender's ephemeral public key and
-/// the recipient's public key.
+/// Creates a note's cipher. Its key is a hash of the X25519 shared secret and both public keys.
 fn cipher(
     shared: MontgomeryPoint,
     ephemeral: MontgomeryPoint,

@@ -33,8 +33,8 @@ pub const ADD_KEY_PART: u32 = 8;
 pub const KEY_PART: u32 = 9;
 
 /// The gas with which a new pool starts. Only half of it is available, because the pool's callers
-/// are all guests. That half pays for uploading the proving key, and then for transfers until the
-/// pool's first purchase of gas has arrived.
+/// are all [guests](smt_types::gas::Role::Guest). That half pays for uploading the proving key, and
+/// then for transfers until the pool's first purchase of gas has arrived.
 pub const FIRST_GAS: u64 = 3_000_000_000;
 
 /// The maximum gas per second that a pool spends on its callers, who are all guests. Nobody can

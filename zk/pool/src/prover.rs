@@ -53,8 +53,7 @@ pub struct Prover {
     key: ProvingKey<Bn254>,
 }
 
-/// The key with which a pool verifies proofs. Anybody who knows the secrets of its setup can empty
-/// the pool.
+/// The key with which a pool verifies proofs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VerifyingKey {
     pub(crate) points: ark_groth16::VerifyingKey<Bn254>,

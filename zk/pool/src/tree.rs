@@ -1,4 +1,4 @@
-//! The ternary Merkle tree of all notes in the shielded pool.
+//! The ternary Merkle tree of all [notes](crate::note) in the shielded pool.
 //!
 //! The pool's program keeps only the tree's right edge. A wallet builds the whole tree itself,
 //! because asking an endpoint for a path would reveal which note it is about to spend.

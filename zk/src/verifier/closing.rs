@@ -2,8 +2,8 @@
 //! [relations](super::Assertion) at once. Relations hold mod p, the modulus of BN254's base field.
 //!
 //! The circuit computes in another field, where products of numbers mod p would overflow. So each
-//! word is taken as a [`Polynomial`] in Y, and a relation becomes an integer polynomial R(Y) for
-//! which R(2^32) must be 0 mod p.
+//! [`Word`] is taken as a [`Polynomial`] in Y, and a relation becomes an integer polynomial R(Y)
+//! for which R(2^32) must be 0 mod p.
 //!
 //! Instead of each relation, the circuit checks one random linear combination of them. Relations
 //! are grouped in blocks of 36. Random multipliers are drawn from the Fiat-Shamir transcript: mu_a
@@ -57,7 +57,7 @@ fn modulus() -> BigInt {
 }
 
 /// Builds `count` multipliers from numbers that were drawn from the transcript. A multiplier is a
-/// polynomial with 8 coefficients of 15 bits, and each number yields two of them.
+/// polynomial with 8 coefficients of 15 bits, and each number yields two multipliers.
 pub(super) fn multipliers(numbers: &[Limbs<4>], count: usize) -> Vec<Polynomial> {
     let halves = numbers.iter().flat_map(|number| {
         let bits = BigUint::from(*number);

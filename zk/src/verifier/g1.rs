@@ -9,8 +9,8 @@ use ark_bn254::{Fq, G1Affine};
 use ark_ec::AffineRepr as _;
 use ark_ff::Field as _;
 
-/// The assertion that the template `G1Points(n)` checks. Each group of four words must be U, V, U^2
-/// and V^2, either for a point on the curve or for infinity.
+/// The assertion that the template `G1Points(n)` checks. Each group of four [`Word`]s must be U, V,
+/// U^2 and V^2, either for a point on the curve or for infinity.
 #[derive(Clone, Copy, Debug)]
 pub struct G1Points;
 

@@ -5,8 +5,8 @@
 //! A pairing is a Miller loop followed by a final exponentiation. The loop has one step for each
 //! digit (-1, 0 or 1) of a fixed number. A step squares a running value in the field Fp12, and
 //! multiplies it by one or two [lines](super::Line). The lines are derived from the pairing's point
-//! of G2, and evaluated at its point of G1. An element of Fp12 is a polynomial in w modulo M = w^12
-//! - 18 w^6 + 82.
+//! of G2, and evaluated at its point of G1. An element of Fp12 is a polynomial in w modulo
+//! M = w^12 - 18 w^6 + 82.
 //!
 //! A proof (A, B, C) is valid if the final exponentiation maps this product to 1:
 //!
@@ -51,7 +51,7 @@ pub(super) struct Terms<T> {
     /// Whether there is no proof to verify, as in the base case of the recursion. The identity for
     /// the pairing equation is then left out.
     pub(super) base: bool,
-    /// The flags for i = 1 and for i = 2. An honest prover sets each to 0 or 1.
+    /// The flags for i = 1 and for i = 2.
     pub(super) factor: [i64; 2],
     /// The points -A, vk_x and C, each as (U, V) = (-x / y, 1 / y).
     pub(super) points: [[T; 2]; 3],

@@ -100,7 +100,7 @@ impl Constants {
                 .collect();
             // Draw the numbers x_i and y_j for the matrix, whose entries are 1 / (x_i + y_j). The
             // paper draws again if two numbers are equal, but that does not happen with these
-            // parameters. The results match the test vectors of other implementations.
+            // parameters.
             let drawn: [Fr; 2 * WIDTH] = std::array::from_fn(|_| {
                 let number = grain.number();
                 Fr::from_le_bytes_mod_order(&number.0.map(u64::to_le_bytes).concat())

@@ -176,7 +176,6 @@ impl Verification {
         factor: [i64; 2],
     ) -> Option<Verification> {
         // The short loop runs over this number, whose binary digits follow an implied leading 1.
-        // `residue::factor` is w^(2i), and `residue_of_few` takes the root for that loop.
         let number = shape.lines.digits().iter().fold(1, |sum, digit| 2 * sum + i64::from(*digit));
         let root = |f| residue_of_few(f * residue::factor(factor), u64::try_from(number).ok()?);
         Verification::make(shape, key, proof, h, |f| Some((root(f)?, factor, false)))

@@ -93,6 +93,7 @@ pub fn audit(
     turnover(first, last, &payments.iter().map(linked).collect::<Result<Vec<_>, _>>()?, fee)
 }
 
+/// Checks that `payments` covers exactly the seqs between the states, and computes the totals.
 fn turnover(
     before: &Account,
     after: &Account,

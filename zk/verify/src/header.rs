@@ -10,7 +10,7 @@
 //!   (32);
 //! - the number of levels (u32), and for each level one entry for each of the two sibling
 //!   triangles: money sent (u128), money received (u128), and a u64 that the light client ignores;
-//! - the digest of the epoch's changes to links between shards (32).
+//! - the digest of the epoch's changes to channels (32).
 //!
 //! Numbers are little endian. The two committees and `more` are field elements, which are big
 //! endian.

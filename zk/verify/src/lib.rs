@@ -146,8 +146,7 @@ pub enum Refused {
 }
 
 /// Verifies a file for the development network with this genesis hash, under the built-in key that
-/// the file names. **Anybody can forge such a file.** This takes about 3 ms, and a millisecond more
-/// for a path.
+/// the file names. **Anybody can forge such a file.**
 ///
 /// # Errors
 /// [`Refused`].
@@ -167,7 +166,6 @@ pub fn verify_development_within(
 ) -> Result<Verified, Refused> {
     let state = ProofFile::read(&mut Rest(file))?.state;
     let circuit = top_circuit(&state.keys).ok_or(Refused::OtherKey)?;
-    // The key's points need no validation here, because a test validates the built-in keys.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
     verify_under_within(&key, &state.keys, file, genesis, max_gap)
 }

@@ -60,6 +60,7 @@ fn is_object(address: &[u8; 32]) -> bool {
 }
 
 impl Payment {
+    /// Decodes a payment, and verifies its signature and its proofs against `state`.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Payment, PathError> {
         let start = rest;
         let (network, key) = (rest.u32()?, rest.array()?);

@@ -29,6 +29,7 @@ pub(crate) struct State {
 }
 
 impl State {
+    /// Decodes a header and its state's roots, and verifies them against `global_root`.
     pub(crate) fn open(
         rest: &mut Rest<'_>,
         global_root: &[u8; 32],
@@ -41,8 +42,8 @@ impl State {
             return Err(PathError::Root);
         }
         let accounts: [u8; 32] = rest.array()?;
-        // `links` holds the roots of the outbox and the cursors, and `log` holds the last log
-        // point. Both are needed only to recompute the state root.
+        // `links` holds the roots of the outbox and the cursors, and `log` identifies the last log
+        // entry. Both are needed only to recompute the state root.
         let links = rest.take(2 * 32)?;
         let history: [u8; 32] = rest.array()?;
         let objects: [u8; 32] = rest.array()?;

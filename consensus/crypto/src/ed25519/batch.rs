@@ -107,6 +107,7 @@ struct Sum {
 }
 
 impl Sum {
+    /// Builds the terms for `items`. Returns `None` if an S is out of range.
     #[allow(clippy::arithmetic_side_effects, reason = "scalars mod ℓ: no result is out of range")]
     fn of(items: &[Item], bias: u128) -> Option<Sum> {
         // Seed the coefficients with a hash of the whole batch. All fields have a fixed width, so

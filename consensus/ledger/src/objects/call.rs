@@ -47,7 +47,7 @@ const SKIP_FUEL: u64 = 16;
 /// The maximum fuel that a call may have, regardless of how much its caller allows.
 pub const MAX_FUEL: u64 = 10_000_000;
 
-// If one call could exceed the overdraft, members would refuse an honest sequencer's entry.
+// If one call could exceed `ITEM_BYTES_MAX`, replicas would refuse an honest sequencer's entry.
 const _: () = assert!(
     MAX_FUEL / STORED_BYTE_FUEL + (MAX_OPERATION_BYTES + MAX_ANSWER_BYTES) as u64 + ITEM_BYTES
         < ITEM_BYTES_MAX
@@ -57,7 +57,7 @@ const _: () = assert!(
 /// logged in.
 pub const LOGIN_REQUIRED: &str = "login_required";
 
-/// The caller, time and other circumstances of a call. They are the same on all replicas.
+/// The caller, time and other circumstances of a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Context {
     /// The object that is called.
@@ -148,7 +148,7 @@ pub struct Call {
     /// The recipient of the call's latest payment or message. The second element is the number of
     /// that message, if the ledger has recorded it as awaiting a reply (`pending.rs`).
     pub(super) latest: Option<(Address, Option<Seq>)>,
-    /// The money that goes to the caller with the answer. Only the registry makes refunds.
+    /// The money that goes to the caller with the answer.
     pub(super) refund: Amount,
     pub(super) outputs: Outputs,
 }
@@ -222,6 +222,7 @@ impl Call {
         }
     }
 
+    /// Ends a call that started with `fuel`, and drops its effects if it has failed.
     pub(super) fn finish(self, fuel: u64, answer: Outcome) -> Called {
         let outcome = answer.and_then(|answer| match answer.len() {
             0..=MAX_ANSWER_BYTES => Ok(answer),
@@ -389,7 +390,6 @@ impl Call {
         let prefix = self.begin_search(key, prefix)?;
         let changes =
             self.changes.range::<[u8], _>((Bound::Excluded(&first[..]), Bound::Unbounded));
-        // `nearest` merges the stored entries with the uncommitted changes.
         let (found, skipped) = nearest(self.states.after(&first), changes, Ordering::Less, |key| {
             key.starts_with(&prefix)
         });

@@ -76,7 +76,7 @@ pub(crate) struct Settlement {
     /// The extra memory needed to keep the previous cut as well as this cut, in bytes.
     replaced: u64,
     /// The rows of the payments and messages that the cut delivers to objects, and those about its
-    /// request ids. These are the only changes that the live state does not have yet.
+    /// request ids.
     arrivals: Changes,
     /// One hash for each of the cut's operations. It is the key under which the shard's history
     /// records the operation and its outcome.

@@ -257,8 +257,7 @@ impl Type {
     }
 
     /// Returns the number of items in the largest fixed-length array within this type, at least
-    /// one.
-    /// 1. Nested lengths are multiplied, so 3 arrays of 4 items count as 12.
+    /// one. Nested lengths are multiplied, so 3 arrays of 4 items count as 12.
     pub(super) fn array_items(&self) -> usize {
         let own =
             if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };

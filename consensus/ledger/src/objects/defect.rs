@@ -1,10 +1,10 @@
 //! The error for a WebAssembly module that fails validation, and so cannot be published as a
 //! program.
 //!
-//! No text of a library may reach a call, not even its debug log, whose length is charged. Such a
-//! text can differ between replicas: one of the engine's has a counter of the process. So a
-//! library's error is kept only inside a [`Defect`], and only the checks for developer tools read
-//! it.
+//! A library's error message must never reach a call, not even its debug log, whose length costs
+//! gas. Such a message can differ between replicas: one from the WebAssembly engine includes a
+//! per-process counter. So a library's error is kept only inside a [`Defect`], and only the checks
+//! for developer tools read it.
 
 use super::failure::refuse;
 use smt_types::operation::Failure;

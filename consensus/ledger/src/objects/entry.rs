@@ -48,7 +48,8 @@ impl LiveObjects {
     /// An item is skipped in any of these cases:
     ///
     /// - Its object is unknown or being upgraded.
-    /// - It is not the next in its lane or queue, its time has not come yet, or it has expired.
+    /// - It is not the next in its [lane](smt_types::LaneId) or queue, its time has not come yet,
+    ///   or it has expired.
     /// - Its payer has no gas, one of the shard's buckets is empty, or the entry has used up its
     ///   fuel.
     ///
@@ -101,6 +102,7 @@ impl LiveObjects {
         (done, context)
     }
 
+    /// Runs an item if the budget allows, and charges its cost to the budget and to its payer.
     fn run_item(
         &mut self,
         item: &Item,
@@ -120,8 +122,6 @@ impl LiveObjects {
         let (has_run, mut cost) = (!changed.is_empty(), Cost::of_listing(item));
         cost.fuel = done.fuel.saturating_sub(fuel_before);
         if has_run {
-            // Add the bytes of the call's output and of the changed state. Operations also have a
-            // minimum charge.
             let of_call = called.as_ref().map_or(0, |(_, called)| usage::of_call(called));
             let bytes = cost.bytes.saturating_add(of_call).saturating_add(usage::of_rows(
                 &self.states,
@@ -168,8 +168,6 @@ impl LiveObjects {
             Item::Due { object, call } => {
                 self.run_due(call, Context { object, ..context }, done)?
             }
-            // Move arrived messages into their objects' queues. There is a result only if some of
-            // the messages are refused.
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
         self.commit(&mut called, done);

@@ -153,8 +153,6 @@ fn field_misfit(old: &Field, new: &Field) -> Option<Misfit> {
     if !is_kept_alike || old.key.is_some() != new.key.is_some() {
         return Some(Misfit::Change(format!("it was {old} and is {new}")));
     }
-    // Report an insertion first, then a change of the keys, and then any other change of the
-    // values.
     match misfit(&old.of, &new.of, Reader::NewProgram) {
         found @ Some(Misfit::Insertion(_)) => found,
         found => new.key_misfit(old).map(Misfit::Change).or(found),
@@ -194,6 +192,7 @@ fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
     })
 }
 
+/// Returns the first change of a type that keeps `reader` from decoding it.
 fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
     let is_old_client = reader == Reader::OldClient;
     match (old, new) {

@@ -30,9 +30,9 @@ use smt_types::{Address, Canonical};
 pub struct Gas {
     /// The gas that is left.
     pub balance: u64,
-    /// The gas that is kept from guests while there are members.
+    /// The gas that guests cannot spend while there are members.
     pub kept: u64,
-    /// Whether an object that shares this gas has ever named a member.
+    /// Whether another object that uses this gas has ever named a member.
     pub(super) has_distant_members: bool,
     /// The rates at which an object pays for its members and guests.
     pub rates: Rates,

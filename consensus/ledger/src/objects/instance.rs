@@ -37,9 +37,13 @@ pub struct Instance {
     /// The bytes of the object's quota that its program takes. This is 0 if the object's owner
     /// published the program, because the owner's quota then covers it.
     pub program_bytes: u64,
-    /// The key or founded object at the top of this object's chain of owners, once that chain can
-    /// no longer be followed: because this object or its owner has ended, or because it has no
-    /// owner. The heir cannot end, and gets what nobody else is left to take.
+    /// The *heir*, which gets this object's remaining money, gas and storage if it is removed and
+    /// has no owner left. The heir is the key or [founded](super::founded_address) object at the
+    /// top of the chain of owners, and neither can be removed.
+    ///
+    /// This is `None` while the heir can be found by following that chain. It is recorded when this
+    /// object or its owner is removed, and from the start for a founded object. An object also
+    /// starts with the recorded heir of the object that creates it.
     pub heir: Option<Address>,
 }
 

@@ -66,7 +66,6 @@ impl Program for KeyValue {
                 let (mut after, limit): (String, u32) = read(arguments, 2, usage)?;
                 let mut pairs = Vec::new();
                 for _ in 0..limit.min(LIST_MAX) {
-                    // The 0 means that the next key need not share any prefix with `after`.
                     let Some((key, value)) = call.next(after.as_bytes(), 0)? else { break };
                     after = text(Some(key)).unwrap_or_default();
                     pairs.push((after.clone(), text(Some(value))));

@@ -38,7 +38,8 @@ pub(super) struct Row {
     pub(super) until_us: u64,
 }
 
-/// Encodes a lane for its keys. The payer of gas is left out, because it has no seqs of its own.
+/// Encodes a lane for use in the keys of its rows. Who pays the gas is left out, because operations
+/// share their seqs whoever pays.
 fn encode(lane: &LaneId) -> Vec<u8> {
     (lane.object, lane.caller, lane.lane).to_bytes()
 }

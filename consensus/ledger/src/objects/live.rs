@@ -296,7 +296,7 @@ impl LiveObjects {
         }
     }
 
-    /// Returns the state of a lane, or `None` if there is no such object.
+    /// Returns the state of a [lane](LaneId), or `None` if its object does not exist.
     #[must_use]
     pub fn lane(&self, lane: &LaneId) -> Option<LaneState> {
         let is_open = self.is_open(&lane.object);
@@ -333,6 +333,7 @@ impl LiveObjects {
         keys
     }
 
+    /// Borrows the objects' [queues](queue) for changing. Each changed key is noted in `done`.
     pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {
         Queues {
             registry: self.registry,

@@ -94,7 +94,6 @@ impl Map {
     ) {
         let was_there = self.root.set(key, value.map(Value::of), on_old);
         self.len = self.len + usize::from(value.is_some()) - usize::from(was_there);
-        // The tree gains a level if the root splits, and loses one if the root has a single child.
         if let Some((bound, right)) = self.root.split_if_large() {
             self.root = Node::branch(&[bound], vec![take(&mut self.root), right]);
         } else if let Node::Branch(branch) = &self.root

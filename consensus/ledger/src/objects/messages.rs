@@ -49,8 +49,8 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
         }
         Err(failure) => message.refused(failure.word(), &failure.text),
     };
-    // The reply goes first, so that the sender has settled what the receiver has accepted before
-    // the receiver's own messages spend it.
+    // Send the reply before the receiver's own messages. These may spend what the receiver has just
+    // accepted, so the original sender must learn of the acceptance first.
     called.outputs.sent.insert(0, reply);
     called.outputs.due = Some(DueCall { credit: Some(message), method, arguments });
     called
@@ -86,9 +86,9 @@ impl LiveObjects {
     /// Moves the messages and replies that cuts have brought into their objects' queues.
     ///
     /// Messages that have expired, or whose object does not exist, are refused here, so that they
-    /// do not delay the calls in any queue. A destroyed object's balance is forwarded to its heir
-    /// if its owner has ended. Returns a result with these credits in `outputs.sent`, or `None` if
-    /// there are none.
+    /// do not delay the calls in any queue. If a destroyed object has sent its balance to an owner
+    /// that is gone too, the money is forwarded to the [heir](super::Instance::heir). Returns a
+    /// result with these credits in `outputs.sent`, or `None` if there are none.
     pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) -> Option<Called> {
         let mut sent = Vec::new();
         for message in self.queues(done).take_expired() {
@@ -107,7 +107,8 @@ impl LiveObjects {
                     sent.push(credit.refused("unknown_object", "there is no such object"))
                 }
                 // No message is waiting for this reply, because an object with pending messages
-                // cannot be removed. But it may carry the balance of an object that this one owned.
+                // cannot be removed. But the reply may carry the balance of a destroyed object that
+                // its payee owned.
                 (false, true) => sent.extend(forward_to_heir(&credit)),
             }
         }
@@ -144,8 +145,8 @@ impl LiveObjects {
     /// Runs a message, and pays for it with the gas that came with it.
     ///
     /// If the call succeeds and costs more than that gas, the receiver pays the rest, unless the
-    /// method's caller pays. A failed call costs the receiver nothing. The reason is that nothing
-    /// filters out messages that will fail, whereas a gateway simulates an operation first.
+    /// method is marked `caller_pays`. A failed call costs the receiver nothing. The reason is that
+    /// nothing filters out messages that will fail, whereas a gateway simulates an operation first.
     pub(super) fn receive(&self, message: Credit, context: Context, done: &mut Done) -> Called {
         // The registry never pays for its callers. So if an object sends a message to the registry,
         // the sender pays any cost beyond the prepaid gas.
@@ -175,7 +176,8 @@ impl LiveObjects {
         };
         let is_prepaid = self.is_paid_by_caller(&message.payee, method);
         let called = if is_prepaid {
-            // This holds without prices too, so that a development network shows the mistake.
+            // Apply the limit even without prices, so that developers notice when a message carries
+            // too little gas.
             tab::limit(&self.states, called, message.gas(), Shortage::CallerPays)
         } else {
             self.require_gas(called, done)

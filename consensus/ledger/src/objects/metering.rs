@@ -52,7 +52,8 @@ impl LiveObjects {
         module.is_some_and(|it| it.description.method(method).is_some_and(|it| it.caller_pays))
     }
 
-    /// Returns whether an operation asks its object to pay for a method whose caller has to.
+    /// Returns whether an operation asks its object to pay the gas, although the method requires
+    /// the caller to pay.
     #[must_use]
     pub fn has_wrong_payer(&self, operation: &Operation) -> bool {
         self.limits.prices.is_some()
@@ -169,8 +170,8 @@ impl LiveObjects {
     /// holds the money with which all gas was bought, so the amount is deducted from its balance.
     /// The cut that includes the entry makes the transfer.
     ///
-    /// The amount is the gas times the fee of one payment, divided by `FEE_GAS`. The remainder is
-    /// carried over to the next entry.
+    /// The amount is the gas times the fee of one payment, divided by `FEE_GAS`. The remainder of
+    /// that division is carried over to the next entry.
     pub(super) fn collect(&mut self, done: &mut Done) {
         let Some(prices) = self.limits.prices.filter(|_| done.gas > 0) else { return };
         let fraction: u128 = size::value(self.states.get(&fraction_key()));

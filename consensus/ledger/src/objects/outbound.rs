@@ -168,7 +168,6 @@ impl Call {
             amount,
             content,
         };
-        // Replies, and messages without money, have no fee.
         self.debit(amount, credit.fee(self.context.fee))?;
         let memo = credit.memo().filter(|_| payee.is_object());
         if let Some(memo) = memo {
@@ -241,7 +240,7 @@ impl Call {
 
     /// Names the method that handles the reply to this call's latest payment or message.
     /// `arguments` is a CBOR array, whose items are passed to the method after the reply. `gas` is
-    /// paid now for that method, on top of the usual postage.
+    /// paid now for that method, on top of the usual [postage](smt_types::gas).
     ///
     /// A payment that calls no program, such as one to a key, would never get a reply. So a
     /// successful reply is queued for it at once, and a program can treat all its payees alike.
@@ -407,6 +406,7 @@ impl Call {
         }
     }
 
+    /// Runs a nested call through `enter`, and adopts its changes if it succeeds.
     pub(super) fn run_nested(
         &mut self,
         nested: NestedCall,

@@ -33,12 +33,13 @@ pub struct Pending {
     /// The sender's method that handles the reply, and a CBOR array of extra arguments for that
     /// method.
     pub then: Option<(u32, Vec<u8>)>,
-    /// The gas that has been paid for that method, on top of the usual postage.
+    /// The gas that has been prepaid for the method in `then`, on top of the usual
+    /// [postage](smt_types::gas).
     pub gas: u64,
     /// The reply, once it has arrived.
     pub reply: Option<Credit>,
-    /// If the reply's method has failed, this holds that method, the ordinal of its first run, and
-    /// the kind of the failure.
+    /// If the reply's method has failed, this holds that method, the
+    /// [ordinal](smt_types::log::ordinal) of its first run, and the kind of the failure.
     pub failed: Option<(u32, u64, String)>,
 }
 

@@ -14,11 +14,11 @@ use std::sync::Arc;
 const PUBLISH_FUEL: u64 = 1_600_000;
 const PUBLISH_BYTE_FUEL: u64 = 100;
 
-/// A clone is cheap and is not affected by later changes. A module is freed when the last clone
-/// that has it is dropped.
+/// The compiled modules, by hash. A clone is cheap and is not affected by later changes. A module
+/// is freed when the last clone that has it is dropped.
 #[derive(Clone, Debug)]
 pub(crate) struct Programs {
-    /// The network's rules. A release may accept more modules under higher rules.
+    /// The version of the ledger's rules. A later version may accept more modules.
     pub(super) rules: Rules,
     compiled: OrdMap<Digest, Arc<Module>>,
 }

@@ -441,8 +441,8 @@ pub(super) fn sleepers<'a>(
     rows(states, ledger_key(b'z', &[&sponsor.0]))
 }
 
-/// Returns the scheduled calls in an object's queue, soonest first. It uses their index, and so
-/// does not read the queued payments and messages, which strangers can add.
+/// Returns the scheduled calls in an object's queue, soonest first. It uses the index of scheduled
+/// calls, and so does not read the queued payments and messages, which strangers can add.
 pub(super) fn scheduled(states: &States, object: &Address) -> impl Iterator<Item = Queued> {
     let rows = states.with_prefix(ledger_key(b's', &[&object.0]));
     let calls = rows.filter_map(|(key, place)| {

@@ -154,7 +154,7 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
             let instance: Instance = decode(value)?;
             let bytes =
                 instance.programs().map(|(_, bytes)| bytes).fold(OBJECT_BYTES, u64::saturating_add);
-            // An upgrade is open during its final cleanup, for which no space is reserved.
+            // An upgrade needs no reserved space during its final cleanup (`is_open`).
             let reserved = instance
                 .upgrade
                 .filter(|upgrade| !upgrade.is_open())
@@ -184,8 +184,9 @@ pub(super) fn programs_used(
         .flat_map(|instance| instance.programs())
 }
 
-/// If a row is the record of an object that another object owns, and it has no heir yet, returns
-/// the key under which [`owned`] finds it: the all-zero address, `h`, the owner and the object.
+/// Returns a row's key in the index that [`owned`] reads: the all-zero address, `h`, the owner and
+/// the object. Returns `None` unless the row is the record of an object that another object owns,
+/// and names no [heir](Instance::heir) yet.
 pub(super) fn ownership_key(registry: &Address, full: &[u8], value: &[u8]) -> Option<Bytes> {
     let object = full.strip_prefix(&registry.0[..])?.strip_prefix(OBJECT)?;
     let Instance { owner, heir, .. } = decode(value)?;

@@ -182,6 +182,7 @@ impl Registry {
         answer(&())
     }
 
+    /// Transfers an object to a new owner.
     fn hand_over(call: &mut Call, object: Address, owner: Address) -> Outcome {
         let found = Registry::find_owned_idle(call, &object)?;
         // When an object is removed, its storage returns to the object that created it. That
@@ -213,6 +214,7 @@ impl Registry {
         answer(&())
     }
 
+    /// Checks that `program` is compatible with the object, and starts the upgrade.
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
         let mut instance = Registry::find_owned_unsealed(call, &object)?;
         // An object counts only once as a user of each program. So an upgrade to the same program

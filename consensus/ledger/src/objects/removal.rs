@@ -4,10 +4,10 @@
 //! queue (`scheduled.rs`), and delete its state (`upgrade.rs`).
 //!
 //! The storage units of a removed object move to the quota of its creator or owner. If neither
-//! exists, they go to its [heir](Instance::heir), which is looked up only when an object ends, so
-//! that it follows every sale until then. The deposit that was paid for them is not refunded
-//! automatically. Such a refund would belong to no call, and every payment by the registry should
-//! come from a call whose outcome clients can look up.
+//! exists, they go to its [heir](Instance::heir). The heir is looked up only at removal, so it
+//! reflects every change of owner until then. The deposit that was paid for the units is not
+//! refunded automatically. Such a refund would belong to no call, and every payment by the registry
+//! should come from a call whose outcome clients can look up.
 
 use super::bill::Expense;
 use super::call::{Call, READ_FUEL};
@@ -58,8 +58,9 @@ impl Call {
             .filter(|found| !found.is_removed())
     }
 
-    /// Follows the chain of owners from the record of `object`, and returns the key or founded
-    /// object at its top. Fails if the chain leads back to `object`.
+    /// Follows the chain of owners from the record of `object`, and returns the key or
+    /// [founded](super::founded_address) object at its top. Fails if the chain leads back to
+    /// `object`.
     pub(super) fn find_heir(
         &mut self,
         object: &Address,
@@ -73,7 +74,7 @@ impl Call {
                 return Err(invalid_arguments(text));
             }
             self.spend(Expense::Read, READ_FUEL, 0)?;
-            // A removed owner keeps its record until all that it owns has an heir.
+            // A removed owner's record stays until each object that it owns has an heir recorded.
             let found = self.get(&instance_key(&self.context.registry, &owner)).and_then(decode);
             Instance { owner, heir, .. } = found.ok_or_else(unknown_object)?;
         }
@@ -82,8 +83,7 @@ impl Call {
 
     pub(super) fn destroy(&mut self) -> Result<(), Failure> {
         self.begin_effect(SEND_FUEL, 0)?;
-        // `chain` is the call stack. The registry calls an object only to run its constructor,
-        // `init`.
+        // The registry calls an object only to run its constructor, `init`.
         if self.chain.last() == Some(&self.context.registry) {
             return Err(refuse(
                 "not_allowed",
@@ -100,9 +100,9 @@ impl Call {
         let (object, counters) = (self.context.object, self.counters());
         let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
         if instance.owner == no_owner() && instance.creator.is_none() {
-            // The address of a founded object depends only on the arguments with which it was
-            // created. If it were destroyed, anyone could create it again at the same address, and
-            // its messages would then reuse the ids of earlier ones.
+            // The address of a founded object depends only on its shard and on the parameters of
+            // its creation. If it were destroyed, anyone could create it again at the same address,
+            // and its messages would then reuse the ids of earlier ones.
             return Err(refuse("not_allowed", "a founded object cannot be destroyed"));
         }
         check_no_pending(&counters)?;
@@ -110,8 +110,8 @@ impl Call {
         if counters.balance != Amount::ZERO {
             let payee = if instance.owner == no_owner() { heir } else { instance.owner };
             // Send the balance as a reply. A reply costs no fee, so even the smallest balance can
-            // leave, and an owner that is an object cannot send it back. But such an owner may have
-            // ended by the time the reply arrives, so name the heir for `forward_to_heir`.
+            // leave, and an owner that is an object cannot send it back. But such an owner may be
+            // gone by the time the reply arrives, so name the heir for `forward_to_heir`.
             let content = if instance.owner.is_object() {
                 Content::Answer(Bounded::truncated(heir.0.to_vec()))
             } else {

@@ -1,11 +1,12 @@
-//! Records in the state what a replica needs to know about request ids when it starts from a state
-//! without having executed its cuts (`docs/internals/protocol.md`, 3.5).
+//! Records the used [`RequestId`]s in the state, for replicas that start from a state without
+//! having executed its cuts (`docs/internals/protocol.md`, 3.5).
 //!
-//! For almost all ids one number is enough: *newest*, the latest time among them, up to which such
-//! a replica refuses ids. But an id may be dated after its cut, because the payer's clock was
-//! ahead. If it counted, one payer could make replicas refuse everybody's ids. So such an id is
-//! kept as a row until a cut has reached its time. It costs a fee, like a new account, which is
-//! kept for ever. The id that a revocation uses up is such an id.
+//! Each id contains a time, so one number covers almost all of them: *newest*, the latest time of a
+//! used id. Such a replica refuses all ids up to that time. But an id may be dated after its cut,
+//! because the payer's clock was ahead. If that id raised *newest*, one payer could make replicas
+//! refuse everybody's ids. So such an id is kept as a row until a cut has reached its time. Adding
+//! a row costs a payment's fee, as does a new account, which is kept for ever. A
+//! [revocation](RequestId::revoked) also uses an id that is dated ahead.
 //!
 //! The rows are among the [ledger's own](super::state::ledger_key).
 //!
@@ -20,7 +21,7 @@ use smt_consensus::planted::{Bug, planted};
 use smt_types::{Address, Canonical, PaymentId, RequestId};
 
 /// The maximum number of rows that one cut deletes, so that ids with the same date cannot make one
-/// cut slow. Those that stay longer do no harm.
+/// cut slow. Rows that stay longer do no harm.
 const DELETED_MAX: usize = 65_536;
 
 /// A request id, the payer that has used it, and the payment with which it did.

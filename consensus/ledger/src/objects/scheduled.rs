@@ -1,5 +1,5 @@
-//! Lists tasks, the log items that no client has signed, for the sequencer, and runs the calls that
-//! they name from the objects' [queues](super::queue) (`docs/internals/protocol.md`, 9.5).
+//! Lists and runs *tasks*, the log items that no client has signed, such as the calls in the
+//! objects' [queues](super::queue) (`docs/internals/protocol.md`, 9.5).
 //!
 //! A message to an object that does not exist is refused by `Deliver`, not by the cut. The cut
 //! cannot tell, because it may include a payment but not yet the log entry that created the payee.

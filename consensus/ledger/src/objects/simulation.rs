@@ -11,8 +11,8 @@ use smt_types::operation::Outcome;
 use smt_types::{Address, Domain, hash};
 use std::sync::Arc;
 
-/// The bytes that the first operation of a lane is charged for the two rows that record the lane's
-/// next seq and its expiry.
+/// The bytes that the first operation of a [lane](smt_types::LaneId) is charged for the two rows
+/// that record the lane's next seq and its expiry.
 const LANE_BYTES: u64 = 1_450;
 
 const WRITES_BYTES_MAX: usize = 16 << 10;
@@ -50,7 +50,7 @@ pub struct Simulated {
 }
 
 /// The rows that a simulated call changes, including balances and quotas. It is empty if they
-/// exceed 16 KiB. A clone is cheap.
+/// exceed 16 KiB.
 #[derive(Clone, Debug, Default)]
 pub struct Writes(Arc<Changes>);
 

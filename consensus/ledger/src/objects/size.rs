@@ -80,7 +80,7 @@ pub(super) struct Users {
 
 impl Users {
     /// Adds an object (`step` is 1) or removes one (`step` is −1). `program_bytes` is what the
-    /// program takes from that object's quota, so 0 means that the object is covered.
+    /// program takes from that object's quota, or 0 if the publisher's quota covers it.
     pub(super) fn count(&mut self, program_bytes: u64, step: i64) {
         let count = if program_bytes == 0 { &mut self.covered } else { &mut self.paying };
         *count = count.saturating_add_signed(step);

@@ -1,10 +1,11 @@
 //! Moves the objects of a permanently stopped shard to the shards of a new genesis
 //! (`docs/internals/restart.md`). The new shards that replace one old shard are its *children*.
 //!
-//! Most rows are copied to the child that contains their object. Rows that can be derived from
-//! others, such as storage usages and the order of the queues, are not copied but computed again.
-//! Budgets and records of recent gas use are dropped. Lanes are kept, because a call that is
-//! repeated with its request id has the same lane in the new network.
+//! Most rows (the key-value pairs of [`States`]) are copied to the child that contains their
+//! object. Rows that can be derived from others, such as storage usages and the order of the
+//! queues, are not copied but computed again. Budgets and records of recent gas use are dropped.
+//! [Lanes](smt_types::LaneId) are kept, because a call that is repeated with its request id has the
+//! same lane in the new network.
 //!
 //! The registry's balance holds the deposits that were paid for quotas, and the money that was paid
 //! for unspent gas. So that balance must be divided among the children's registries too.
@@ -220,7 +221,6 @@ impl Stopped {
                 .into_iter()
                 .for_each(|home| put(home, &full_key(&registry_of(home), key), Some(value.into())));
         } else if object != Address::default() {
-            // Members stay members, but their recent gas use is reset.
             let value = if key.starts_with(MEMBERS) {
                 Debt::default().to_bytes().into()
             } else {
@@ -282,6 +282,7 @@ fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address,
         .collect()
 }
 
+/// Builds a child's state from its inherited rows, and recomputes the storage accounting.
 fn build_states(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
     let storage =
         Storage { table: built_in(shard), registry: registry_of(shard), prices: limits.prices };

@@ -259,7 +259,7 @@ fn check_function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
 }
 
 /// Returns whether an instruction changes something that `sandbox.rs` does not restore when it
-/// reuses an instance. Only the memory and the first global are restored.
+/// reuses an instance.
 fn prevents_reset(operator: &Operator<'_>) -> bool {
     matches!(
         operator,

@@ -14,8 +14,8 @@ use smt_types::gas::{REPLY_GAS, Shortage};
 #[derive(Clone, Debug)]
 pub(super) struct Tab {
     pub(super) purse: Purse,
-    /// The gas that was paid in advance, through a payment's fee or as postage. It is spent before
-    /// any gas from the purse.
+    /// The gas that was paid in advance, through a payment's fee or as [postage](smt_types::gas).
+    /// It is spent before any gas from the purse.
     pub(super) prepaid: u64,
     /// The maximum gas that a successful call may cost on top of `prepaid`.
     pub(super) allowance: u64,

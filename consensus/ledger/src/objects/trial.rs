@@ -13,7 +13,7 @@ use smt_types::{Address, Digest, Limits, Rules, ShardAddress};
 
 const OWNER: Address = Address([2; 32]);
 
-/// A test shard without a log or prices, in which one key calls objects directly. A clone is cheap.
+/// A test shard without a log or prices, in which one key calls objects directly.
 #[derive(Clone, Debug)]
 pub struct Trial {
     pub(super) live: LiveObjects,

@@ -18,7 +18,7 @@
 //! back.
 //!
 //! Getters see the old state and program until the conversion is done. Operations wait until
-//! `Clear`.
+//! `Clear` begins.
 //!
 //! The object's quota reserves space for the copy from the start, so only `Index` and `Convert` can
 //! run out of storage.
@@ -58,7 +58,8 @@ const MOVE_MAX: usize = 1_000;
 
 const CANCEL_MAX: usize = 64;
 
-/// The maximum number of objects that get an heir in one step of their owner's removal.
+/// The maximum number of objects whose [heir](Instance::heir) is recorded in one step of their
+/// owner's removal.
 const HEIRS_MAX: usize = 64;
 
 const MOVE_BYTES: usize = 256 << 10;
@@ -105,14 +106,13 @@ impl LiveObjects {
         else {
             return;
         };
-        // The steps of a removal cost no gas, because a stranger may have caused the removal. This
-        // cannot be abused, because creating and filling the object has cost more than removing it
-        // does.
+        // The steps of a removal cost no gas, because a stranger's call may have made the object
+        // destroy itself. This cannot be abused, because creating and filling the object has cost
+        // more than removing it does.
         let prices = self.limits.prices.filter(|_| !instance.is_removed());
         done.tab = prices
             .map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
-        // Roll the upgrade back if the payer cannot afford the most expensive call. `undo` returns
-        // `false` if it is too late for that, or if a rollback has already begun.
+        // Roll the upgrade back if the payer cannot afford the most expensive call.
         if done.tab.as_ref().is_some_and(|tab| tab.allowance < CALL_GAS)
             && instance.upgrade.as_mut().is_some_and(|upgrade| upgrade.undo())
         {
@@ -192,8 +192,9 @@ impl LiveObjects {
             }
             Step::Remove => match self.delete(&object.0, &[]) {
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
-                    // The storage returns to the object's creator, which has lent it. The gas goes
-                    // to the owner. What neither can take goes to the heir, which cannot end.
+                    // The gas goes to the owner, or to `Instance::heir` if there is no owner or it
+                    // has been removed. The storage quota returns to the object that created this
+                    // one and lent it. If there is no such object, the quota goes with the gas.
                     let exists = |heir: &Address| !heir.is_object() || self.has(heir);
                     let owner = Some(instance.owner).filter(|owner| *owner != no_owner());
                     let heir = owner.filter(exists).or(instance.heir).unwrap_or(self.registry);
@@ -236,8 +237,8 @@ impl LiveObjects {
         (changes, moved.saturating_add(bytes.saturating_mul(BYTE_FUEL)))
     }
 
-    /// Returns the changes that give `heir` to the next few objects that a removed object owns.
-    /// Each object gets an heir only once, so its creation has paid for this work.
+    /// Returns the changes that record `heir` as the heir of the next few objects that a removed
+    /// object owns. Each object gets an heir only once, so its creation has paid for this work.
     fn pass_on_heir(&self, removed: &Address, heir: Option<Address>) -> Changes {
         let record = |owned| {
             let instance = Instance { heir, ..self.instance(&owned)? };

@@ -20,8 +20,9 @@ const OUTCOME_BYTES: u64 = 128;
 /// The minimum bytes charged to an operation. An operation that expires more than [`CALL_US`]
 /// microseconds after it runs has a proportionally higher minimum.
 ///
-/// The row of the operation's lane must stay in memory until that expiry, so that the operation
-/// cannot run twice. Charging for the time lets the byte budget bound the number of such rows.
+/// The row of the operation's [lane](smt_types::LaneId) must stay in memory until that expiry, so
+/// that the operation cannot run twice. Charging for the time lets the byte budget bound the number
+/// of such rows.
 const OPERATION_BYTES: u64 = 1 << 10;
 
 const CREDIT_KEY_BYTES: usize = 64;

@@ -6,8 +6,7 @@
 //! 1. A replica that learns of both payments broadcasts them.
 //! 2. The replica lists the slot in its next report. From then on the slot is
 //!    [frozen](crate::certify): the replica neither votes for nor applies a payment there.
-//! 3. The cut either keeps one of the payments or declares the slot void (`epoch::unlock`). Either
-//!    way, the payer's next seq moves beyond the slot.
+//! 3. The cut either keeps one of the payments or declares the slot void (`epoch::unlock`).
 //!
 //! A *rival* is a conflicting payment that a peer has sent outside of any batch.
 
@@ -182,8 +181,9 @@ impl Certify {
     }
 
     /// Returns the contested slots for a report, in ascending order. If there are more than `room`,
-    /// the slots nearest to their payers' next seqs are chosen. Among those, `base`, the digest of
-    /// the newest cut, draws lots, so that no choice of addresses keeps another payer out.
+    /// the slots nearest to their payers' next seqs are chosen. Ties are broken by hashing the
+    /// payer with `base`, the digest of the newest cut, so that no choice of addresses keeps
+    /// another payer out.
     pub(crate) fn contested_slots(&self, cx: &Cx<'_>, base: Digest, room: usize) -> Vec<Slot> {
         let mut slots: Vec<Slot> =
             self.contested.iter().copied().filter(|slot| is_due(cx, slot)).collect();
@@ -195,8 +195,8 @@ impl Certify {
         slots
     }
 
-    /// Sends the signer of `report` both payments of each contested slot that it omits, because a
-    /// cut voids a slot only if a quorum lists it.
+    /// Sends the signer of `report` both payments of each contested slot that the report omits,
+    /// because a cut voids a slot only if a quorum lists it.
     pub(crate) fn send_unlisted(&self, cx: &mut Cx<'_>, report: &Report) {
         let is_listed = |slot: &Slot| report.lists(slot);
         let unlisted = self.contested.iter().filter(|slot| is_due(cx, slot) && !is_listed(slot));

@@ -66,7 +66,6 @@ impl Certify {
     /// otherwise vote without seeing those locks.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, has_prepared: bool) {
         // The batches that only await applied records are evicted too if they take too much room.
-        // Our own batches are exempt from that.
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
         let evictable =
             self.batches.iter().filter(|(_, state)| self.is_evictable(cx, state, has_prepared));
@@ -223,9 +222,10 @@ impl Certify {
     }
 }
 
-/// Records in the store that a batch has left memory while `decided` is the newest cut. Cuts have
-/// `taken` some of its payments. Only those stay, unless they are at least half of its bytes (rule
-/// "thin" in protocol.md). Our vote stays too, so that we never vote on the batch again.
+/// Records in the store that a batch has left memory while `decided` is the newest cut. `taken`
+/// marks its payments that are in cuts. The store drops the other payments, unless `taken` covers
+/// at least half of the batch's bytes (rule "thin" in protocol.md). Our vote stays too, so that we
+/// never vote on the batch again.
 pub(super) fn evict(
     cx: &mut Cx<'_>,
     (batch, vote): StoredBatch,

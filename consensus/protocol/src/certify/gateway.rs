@@ -5,10 +5,6 @@
 //! [held](super::mempool) while it is outside its payer's funded run. If a payment waits too long,
 //! the gateway gives it up: it drops the payment and notifies the client.
 //!
-//! The mempool admits only about as many payments as it can process in a quarter of a second. A
-//! longer queue would delay every payment, and under sustained overload just as many would be
-//! refused.
-//!
 //! See [`crate::certify`] for the states of a slot. `cx.arm` starts a timer, whose handler is named
 //! after it: `Timer::Batch` runs `on_batch_timer`, and so on.
 
@@ -46,7 +42,8 @@ const UNANSWERED_COUNTED_MAX: usize = 64;
 type Chosen = (SignedPayment, PaymentId, Slot);
 
 impl Certify {
-    /// Submitting is idempotent: a known payment is answered with its current stage.
+    /// Admits or refuses a client's payment, and replies. A known payment is answered with its
+    /// current stage.
     pub(crate) fn on_submit(
         &mut self,
         cx: &mut Cx<'_>,
@@ -89,6 +86,7 @@ impl Certify {
         self.mempool.get(slot).filter(|pending| pending.id == *id).map(|_| Stage::Received)
     }
 
+    /// Checks whether a payment may enter the mempool.
     pub(super) fn admit(
         &self,
         cx: &Cx<'_>,
@@ -169,7 +167,7 @@ impl Certify {
         let pending =
             Pending { payment, id, since, not_before, tries: 0, in_batch: false, refused_by };
         let wait = cx.id.params.hold_us;
-        // One timer serves the first checks of all payments.
+        // One timer serves all payments that await their first check.
         if self.mempool.first_wait().is_none() {
             cx.arm(wait, Timer::Waits);
         }
@@ -245,6 +243,7 @@ impl Certify {
         }
     }
 
+    /// Batches the ready payments, unless the gateway has to wait.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
         if self.flush_at.is_none_or(|due| due > cx.now) {
             return;
@@ -310,8 +309,8 @@ impl Certify {
             if batch.len() >= full {
                 return true;
             }
-            // No voter would accept a second payment with one id, so it would fill the batch for
-            // free.
+            // Never batch a second payment with one request id. No voter would accept it, so it
+            // would fill the batch for free.
             let (id, used) = (pending.payment.payment.request, pending.payment.payment.used_id());
             let is_repeated =
                 !id.is_nil() && (taken.contains(&id.revoked()) || !taken.insert(used));

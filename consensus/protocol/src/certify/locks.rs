@@ -70,16 +70,16 @@ impl Locks {
         }
     }
 
-    /// Call this when the payer's seq or balance changes, because a locked payment may then be
-    /// ready.
+    /// Wakes a payer that has locks in the store. Call this when its seq or balance changes,
+    /// because a locked payment may then be ready.
     pub(crate) fn wake_if_sleeping(&mut self, cx: &mut Cx<'_>, payer: Address) {
         if self.has_stored(&payer) {
             self.wake(cx, payer);
         }
     }
 
-    /// After a void slot, the payer's later slots are probably contested too, so its locked
-    /// payments are retried one at a time again.
+    /// Goes back to retrying a payer's locked payments one at a time, because after a void slot its
+    /// later slots are probably contested too.
     pub(crate) fn note_void(&mut self, payer: &Address, next: Seq) {
         if let Some(since) = self.awake.get_mut(payer) {
             *since = next;
@@ -219,8 +219,8 @@ impl Certify {
         }
     }
 
-    /// Returns the runs for a report that lists the slots `contested`: how many consecutive seqs
-    /// behind each are locked here.
+    /// Returns, for each slot in `contested`, how many consecutive seqs after it are locked here
+    /// (`Report::runs`).
     pub(crate) fn runs(&self, reader: &dyn Reader, contested: &[Slot]) -> Vec<(Slot, u16)> {
         // A cut has room for only so many void slots, so counting further would be wasted.
         let longest = MAX_CONTESTED.checked_div(contested.len()).unwrap_or(0);

@@ -93,7 +93,7 @@ impl Queue {
     }
 }
 
-/// The capacity that the mempool has at least, however slowly it has been draining.
+/// The mempool's minimum capacity, however slowly it has been draining.
 pub const ROOM_MIN: usize = 1_024;
 
 /// Replaces `ROOM_MIN` as the minimum capacity if the mempool was empty a moment ago. This admits a
@@ -169,8 +169,7 @@ impl Mempool {
         !self.has(payer) && self.room_beyond(max, RESERVE) > 0
     }
 
-    /// Returns whether there is room for another held payment. Held payments get only half of
-    /// `max`.
+    /// Returns whether there is room for another held payment.
     pub(crate) fn may_hold(&self, max: usize) -> bool {
         self.payments.saturating_sub(self.funded) < max / 2
     }
@@ -212,8 +211,7 @@ impl Mempool {
         let wait_us = self.round_trip.wait_us(Wait::Queue);
         let drainable = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
         // There are two limits. The first depends on how fast the mempool drains, and ignores held
-        // payments because they delay nobody. The second is `max`, which counts all payments. Held
-        // payments may use only part of `max`, so they cannot shut out payments that are ready.
+        // payments because they delay nobody. The second is `max`, which counts all payments.
         let (since, newest) = self.busy;
         let min_capacity = if self.funded == 0 || newest.saturating_sub(since) < wait_us {
             BURST_MAX

@@ -144,7 +144,8 @@ impl Certify {
         }
     }
 
-    /// Applied records have to be fetched, because peers no longer retransmit them.
+    /// Returns requests for the applied records that incomplete receipts lack, because peers no
+    /// longer retransmit them.
     pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
         self.pending_receipts
             .iter()
@@ -156,7 +157,8 @@ impl Certify {
         let expired = self.pending_receipts.extract_if(.., |_, batch| batch.until <= decided);
         for (digest, PendingReceipts { header, .. }) in expired {
             self.unsigned.remove(&digest);
-            // A batch from the shelf has only payments of cuts, but a closed committee's is whole.
+            // A closed committee's batch is stored whole, so reduce it to the payments in cuts. A
+            // batch from the shelf has no others.
             let is_closed = header.committee != cx.id.committee.digest();
             let Some((batch, vote)) =
                 is_closed.then(|| stored::batch(cx.reader, &digest)).flatten()

@@ -114,6 +114,8 @@ impl Certify {
         self.on_certified(cx, digest, &fresh);
     }
 
+    /// Marks the slots of the newly certified payments `fresh`, and queues their payers for
+    /// `settle`.
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
         let Some(state) = batches.get(&digest) else { return };
@@ -309,8 +311,8 @@ impl Certify {
         }
     }
 
-    /// The record of a live batch counts towards finality, and that of an evicted batch is only
-    /// stored for receipts. An unknown batch is requested.
+    /// Handles a peer's applied record. It counts towards finality if its batch is live, and is
+    /// only stored for receipts if the batch was evicted. An unknown batch is requested.
     pub(crate) fn on_applied(
         &mut self,
         cx: &mut Cx<'_>,

@@ -130,9 +130,9 @@ impl Certify {
         })
     }
 
-    /// Shelves an excerpt, and returns whether it was accepted. `named_by` has each replica that
-    /// has named exactly these payments for the cut in progress, and `None` if the decided value
-    /// names them.
+    /// Shelves an [`Excerpt`], and returns whether it was accepted. `named_by` has each replica
+    /// that has named exactly these payments for the cut in progress, and `None` if the decided
+    /// value names them.
     pub(crate) fn on_excerpt(
         &mut self,
         cx: &mut Cx<'_>,
@@ -204,7 +204,8 @@ impl Certify {
             let Some(Shelved { excerpt, mut votes, .. }) = outside else { continue };
             let Some(mut excerpt) = excerpt.only(bits) else { continue };
             if votes.voters() > 0 {
-                // A restart of the network counts the votes of the last cuts' payments.
+                // Store the votes, because a restart of the network counts them for the last cuts'
+                // payments.
                 stored::certificate(cx.reader, digest)
                     .iter()
                     .for_each(|earlier| votes.join(earlier));

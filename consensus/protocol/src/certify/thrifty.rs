@@ -100,8 +100,9 @@ impl Certify {
         }
     }
 
-    /// A spared replica signs an applied record only if part of the proof of finality did not reach
-    /// it. Its record and ours are a quorum, so our reply makes the payments final there too.
+    /// Answers a spared replica's applied record with ours. It signs one only if part of the proof
+    /// of finality did not reach it. The two records are a quorum, so the payments become final
+    /// there too.
     pub(super) fn answer_spared(&self, cx: &mut Cx<'_>, applied: &Applied) {
         let state = self
             .batches

@@ -44,8 +44,7 @@ enum NumberUse {
     ThisBatch,
     /// The number belongs to another batch, so the gateway has equivocated.
     OtherBatch,
-    /// The number is so old that its record may have been pruned. This replica cannot tell whether
-    /// it has voted on a batch with that number.
+    /// The number is so old that its record may have been pruned.
     Pruned,
 }
 
@@ -325,8 +324,8 @@ impl Certify {
         };
         self.index.requests.read_ahead(cx, items.filter_map(key));
         let stamp = Stamp::new(header.lamport, header.dense);
-        // Our clocks follow a stamp only half as far as we would vote for it, so that peers still
-        // vote for what we stamp next.
+        // The limit for advancing our clocks is half of that for voting, so that peers still vote
+        // for what we stamp next.
         let (bits, advice) = if cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
             (Bitmap::zeros(header.count), vec![(0, VoteRefusal::Clock)])
         } else {

@@ -31,7 +31,7 @@ use smt_types::report::SourceCount;
 use smt_types::{Canonical, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The maximum number of headers of a source whose stamps are kept. Beyond that, a new header
+/// The maximum number of headers of a source whose [`Stamp`]s are kept. Beyond that, a new header
 /// replaces the newest header kept. No proof is lost, because a header also proves all earlier
 /// credits.
 const HEADERS_MAX: usize = 1024;

@@ -75,8 +75,8 @@ impl EpochState {
             backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
                 && committee.indices().filter(may_agree).count() >= committee.quorum()
         };
-        // The sequencer may just have crashed, so wait for it only if it has joined the complaints,
-        // or if a reconfiguration is announced, because all reports then suspect it.
+        // The sequencer may just have crashed, so wait for its report only if it complains too, or
+        // if a reconfiguration is announced, which makes all reports suspect it.
         let sequencer = Some(order.log.cut().sequencer)
             .filter(|sequencer| self.announced.is_none() && !order.complains(*sequencer));
         (own.doubt && awaits(&|report| report.doubt, sequencer))
@@ -196,13 +196,14 @@ impl Parts {
         }
         let mut value = epoch.fitting_value(cx, held, channels, &mut backed)?;
         let checked = check(cx, certify, channels, &value).or_else(|_| {
-            // No sound report depends on the credits of its own cut, so try without them.
+            // An honest report's payments never depend on the credits of the same cut, so try
+            // without credits.
             value.consumed = Bounded::default();
             check(cx, certify, channels, &value)
         });
         if let Err(error) = checked {
-            // Any union of sound reports can be executed unless the shard has forked. So judge each
-            // report by itself (rule "sound" in protocol.md).
+            // Unless the shard has forked, some report cannot be executed even by itself. Find
+            // those reports and leave them out (rule "sound" in protocol.md).
             value.voids = Bounded::default();
             backed.retain(|report| {
                 value.bits = Bounded::truncated(report.bits.to_vec());

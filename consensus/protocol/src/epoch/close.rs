@@ -33,8 +33,8 @@ use smt_types::{
 };
 
 /// How long before the end of a closing header's round replicas may report for the next cut, in
-/// microseconds. That cut must be stamped in a later round (see `closing_round_end`), so this
-/// limits how far its stamp is ahead of the wall clock.
+/// microseconds. That cut must be [stamped](crate::clocks) in a later round of the global cut (see
+/// `closing_round_end`), so this limits how far its stamp is ahead of the wall clock.
 const REPORT_LEAD_US: u64 = 1_000_000;
 
 impl EpochState {
@@ -111,8 +111,8 @@ impl EpochState {
         self.header.next != id.committee.element()
     }
 
-    /// If the proposer would be the seat that is being replaced, the next view's proposer stands
-    /// in.
+    /// Returns the proposer of `view`. If that would be the seat that is being replaced, the next
+    /// view's proposer stands in.
     pub(super) fn proposer(&self, id: &Identity, view: View) -> ReplicaIndex {
         let usual = id.committee.proposer(self.current(), view);
         let next = || id.committee.proposer(self.current(), View(view.0.saturating_add(1)));
@@ -192,7 +192,7 @@ impl EpochState {
         }
     }
 
-    /// Returns when the round of the global cut ends in which the newest header is stamped, in
+    /// Returns the end of the global cut's round that contains the newest header's stamp, in
     /// microseconds. Returns `None` unless that header is a closing header.
     ///
     /// A global cut contains only each shard's newest header of the round. Proofs need the closing

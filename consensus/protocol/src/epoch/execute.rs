@@ -98,8 +98,7 @@ impl Parts {
         self.decide(cx, decision);
     }
 
-    /// Records the decision of the cut in progress. The cut is executed as soon as this replica has
-    /// all the batches, log entries and credits that the decided value names.
+    /// Records the decision of the cut in progress.
     pub(super) fn decide(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         cx.clocks.see_decision(&decision);
         self.epoch.decision = Some(decision);
@@ -107,6 +106,7 @@ impl Parts {
         cx.ask_within(0);
     }
 
+    /// Begins to execute the decided cut, if all its data is here and its log entries have run.
     pub(super) fn try_execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, channels, order, .. } = self;
         // Check the last batch first. Missing batches arrive in order and each arrival triggers
@@ -137,7 +137,6 @@ impl Parts {
                     paid,
                     fees.map(|(to, sum)| Credit::of_fees(value.network, to, value.epoch, sum)),
                 ));
-                // Apply the change of rules or budgets that the previous cut has announced.
                 match epoch.announced {
                     Some(Reconfiguration::Rules(rules)) => cx.ledger.change_rules(rules),
                     Some(Reconfiguration::Budgets(budgets)) => cx.ledger.change_budgets(budgets),
@@ -173,7 +172,8 @@ impl Parts {
         cx.effects.writes.append(&mut writes);
         let digest = value.digest();
         cx.write(stored::put(Column::Cut, stored::epoch_key(value.epoch), &decision));
-        // Store the peers' commit votes, for `records_of`.
+        // Store the peers' commit votes, so that a restarted peer can check its store against them
+        // (`records_of`).
         let me = cx.me().replica;
         for vote in decision.commits.votes().filter(|vote| vote.replica != me) {
             cx.write(stored::put(Column::Seen, vec![vote.replica.0], &vote));

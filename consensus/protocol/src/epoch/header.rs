@@ -21,6 +21,7 @@ use std::collections::BTreeMap;
 const SIGNATURES_AHEAD: u64 = 4;
 
 impl EpochState {
+    /// Stores a header that this replica has computed, and signs it if it may.
     pub(super) fn sign_header(&mut self, cx: &mut Cx<'_>, mut open: OpenHeader) {
         let epoch = open.header.epoch;
         if cx.is_voting() && !self.diverged && open.header.is_of(&cx.id.committee) {
@@ -122,7 +123,6 @@ impl Parts {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
-        // This epoch is certified already.
         if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch) {
             if header.header == signed.header {
                 cx.ignore(Ignored::Known);
@@ -245,8 +245,8 @@ impl Parts {
         state.header_signatures.retain(|other, _| *other > epoch || still_open.contains_key(other));
         let key = stored::shard_number_key(cx.me().shard, epoch.0);
         cx.write(stored::put(Column::Header, key, &certified));
-        // The state is proven now, so a restart of the network never has to undo this cut. If the
-        // header is very late, the row belongs to a newer cut.
+        // Delete the cut's undo record, because a restart of the network never undoes a certified
+        // cut. If the header is very late, a newer cut has reused the record's key.
         if state.decided.0.saturating_sub(epoch.0) <= u8::MAX.into() {
             cx.write(stored::delete(Column::Undo, stored::undo_key(epoch)));
         }

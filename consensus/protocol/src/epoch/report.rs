@@ -77,8 +77,8 @@ impl Parts {
             certify.open_epoch = epoch.open_epoch(me);
             return;
         }
-        // Later views repeat the first list, so that peers can finish fetching it (rule "one-list"
-        // in protocol.md).
+        // Later views repeat the payments of our first report, so that peers can finish fetching
+        // them (rule "one-list" in protocol.md).
         let first = epoch.reports.get(&me).filter(|_| !planted(Bug::RenewList));
         let bits = first.map_or_else(|| certify.unjoined_bits(), |first| first.bits.to_vec());
         let bits = Bounded::new(bits)
@@ -161,6 +161,7 @@ impl Parts {
         }
     }
 
+    /// Records a peer's report, which may prompt this replica to report too.
     pub(crate) fn on_report(&mut self, cx: &mut Cx<'_>, from: NodeId, report: Report) {
         let Parts { certify, epoch, fetcher, .. } = self;
         if report.replica == cx.me().replica {
@@ -199,8 +200,6 @@ impl Parts {
         }
         certify.check_omission(cx, &report);
         if !certify.contested.is_empty() {
-            // Send the peer both payments of each contested slot that its report omits, because a
-            // cut voids a slot only if a quorum lists it.
             certify.send_unlisted(cx, &report);
         }
         let newer = epoch

@@ -45,9 +45,9 @@ pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
     Some(Union { bits, lamport, dense })
 }
 
-/// Returns whether a point of a source's chain of credits is *attested*: so many reports name it
-/// that their signers could also fork the shard. So one of them is honest, and has verified the
-/// credits against a header. They are also more than may be down, so the credits can be fetched.
+/// Returns whether a point of a source's chain of credits is *attested*: enough reports name it
+/// that one signer is honest, and has verified the credits against a header. The signers are also
+/// more than may be down, so the credits can be fetched.
 pub(super) fn is_attested(id: &Identity, reports: &[&Report], point: &SourceCount) -> bool {
     let agrees = |report: &&&Report| {
         report

@@ -4,7 +4,7 @@
 //!
 //! 1. If a report contains a payment at the slot, the cut keeps that payment.
 //! 2. If a quorum of reports lists the slot as contested, the cut voids it: the payer's seq moves
-//!    on without a payment. The seqs that a reporter has locked behind it are voided too.
+//!    on without a payment. The following seqs that a reporter has locked are voided too.
 //! 3. Otherwise the slot waits for a later cut.
 //!
 //! A payment must not become final while a cut is voiding its slot. So a replica
@@ -46,7 +46,8 @@ pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, Paymen
         reports.iter().flat_map(|report| report.contested.iter().copied()).collect();
     let mut firsts: Vec<Slot> = listed.into_iter().filter(is_void).take(MAX_CONTESTED).collect();
     firsts.dedup_by_key(|slot| slot.payer);
-    // The runs share the room evenly, whatever length a liar states.
+    // The locked seqs after each void slot (`Report::runs`) are voided too. Each payer gets an
+    // equal share of `MAX_CONTESTED`, so a report that overstates one run cannot crowd out others.
     let room = MAX_CONTESTED.checked_div(firsts.len()).unwrap_or(0);
     let with_run = |slot: Slot| {
         let run = reports.iter().map(|report| report.run_behind(&slot)).max().unwrap_or(0);
@@ -56,7 +57,8 @@ pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, Paymen
 }
 
 impl Certify {
-    /// Freezes the slots that our report lists as contested, unless it has a payment for them.
+    /// Freezes the slots that our report lists as contested, except those at which it also lists a
+    /// payment.
     pub(crate) fn freeze(&mut self, report: &Report) {
         let mut open: BTreeSet<Slot> = report.contested.iter().copied().collect();
         if open.is_empty() {
@@ -85,7 +87,8 @@ impl Certify {
         }
         for (slot, id) in displaced {
             if self.is_final(slot, id) {
-                // Only a shard beyond its fault bound does this, and no other check would notice.
+                // Only a shard with too many faulty replicas undoes a final payment, and no other
+                // check would notice.
                 cx.stop_voting(format!("cut {} has undone the final payment {id}", value.epoch));
             }
             let Certify { slots, batches, .. } = self;

@@ -2,7 +2,7 @@
 //! 4.2, 4.3).
 //!
 //! The records that a value depends on, such as batches and log entries, are its causes. The
-//! value's stamp must be higher than all of theirs.
+//! value's [`Stamp`] must be higher than all of theirs.
 
 use super::EpochState;
 use super::execute::Named;
@@ -54,7 +54,8 @@ impl Held<'_> {
     }
 }
 
-/// Leaves each payment only in the first batch that has it, so that one fee keeps one copy on disk.
+/// Leaves each payment only in the first batch of `list` that has it, and drops the batches that
+/// become empty. A payment pays one fee, so it must not make the store keep several batches.
 /// Returns the payments by slot.
 fn name_once(certify: &Certify, list: &mut Vec<BatchBits>) -> Table<Slot, PaymentId> {
     let mut taken = Table::new();
@@ -114,8 +115,13 @@ impl EpochState {
         channels.offer(cx, self.header.supply, choose)
     }
 
-    /// Returns the value that is the union of `reports`, whose payments this replica must have. It
-    /// has no credits yet, and carries the reports' highest stamps instead of its own.
+    /// Returns the value that is the union of `reports`. This replica must have their payments.
+    ///
+    /// The value is not ready to be proposed: it consumes no credits, and its [`Stamp`] is only the
+    /// maximum of the reports' stamps, which a proposal must exceed.
+    ///
+    /// Returns `None` if [`union`] or [`Self::log_of`] does, or if the value would have too many
+    /// batches.
     pub(super) fn value_of(
         &self,
         cx: &Cx<'_>,
@@ -163,7 +169,8 @@ impl EpochState {
         channels: &Channels,
         reports: &mut Vec<&Report>,
     ) -> Option<CutValue> {
-        // The longest go first, but suspicions stay, because a new term needs a quorum of them.
+        // Drop the longest reports first, but keep those that suspect the sequencer, because
+        // replacing it needs a quorum of them.
         reports.sort_by_cached_key(|report| (!report.doubt, report.to_bytes().len()));
         while reports.len() >= cx.id.committee.quorum() {
             let mut value = self.value_of(cx, held.certify, &held.order.log, reports)?;

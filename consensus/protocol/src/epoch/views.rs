@@ -42,8 +42,8 @@ impl EpochState {
         self.arm_view_timer(cx);
     }
 
-    /// The timer fires at intervals of the first view's timeout, so that `on_view_timer` can
-    /// retransmit long before a later view times out.
+    /// Arms the view timer. It fires at intervals of the first view's timeout, so that
+    /// `on_view_timer` can retransmit long before a later view times out.
     fn arm_view_timer(&mut self, cx: &mut Cx<'_>) {
         let wait = if planted(Bug::LongBackOff) { self.view_us(cx) } else { first_view_us(cx) };
         self.view_timer.due = cx.now.saturating_add(wait);

@@ -26,11 +26,11 @@ use std::collections::BTreeMap;
 
 const TENURE_US: u64 = 5_000_000;
 
-/// How long work may wait without an excuse.
+/// How long work may wait, unless other work that runs meanwhile *excuses* the sequencer.
 const WAIT_US: u64 = 3_000_000;
 
-/// Work that has run excuses this many times its cost, so a shard that uses a sixteenth of its
-/// budget counts as busy. A slow machine may be unable to use much more.
+/// Work that has run excuses a wait of this many times its cost, so a shard that uses a sixteenth
+/// of its [budget](crate::budget) counts as busy. A slow machine may be unable to use much more.
 const EXCUSE_FACTOR: u64 = 16;
 
 /// The sequencer is pinged this many times per [`Wait::Sequencer`] while it is quiet.
@@ -60,13 +60,13 @@ pub(super) struct Term {
 }
 
 impl Term {
-    /// A new sequencer's time starts when it can afford any item, so that its predecessor cannot
-    /// spoil the tenure by emptying the budget.
+    /// Begins a term. Waits count only once the budget covers any item, so that the previous
+    /// sequencer cannot spoil the tenure by emptying the budget.
     pub(super) fn begin(cx: &Cx<'_>) -> Term {
         let (budget, budgets) = (cx.ledger.budget(), cx.ledger.budgets());
         let debt_us = budget.taken(&budgets).time_ns(&budgets).saturating_sub(HEADROOM_NS) / 1_000;
-        // The overdraft caps the debt. The log's time has no cap after a quorum's clocks were
-        // ahead.
+        // `debt_us` is bounded by the overdraft limit. Bound the log's time too, which can be far
+        // ahead after a quorum's clocks were wrong.
         let charged_at = budget.time_us.min(cx.now.saturating_add(MAX_DRIFT_US));
         let starts_at = charged_at.saturating_add(debt_us).max(cx.now);
         let tenure_ends_at = starts_at.saturating_add(TENURE_US);
@@ -78,7 +78,7 @@ impl Term {
 impl Order {
     /// Returns whether this replica suspects the sequencer, because a quorum complains.
     ///
-    /// Reports can overtake complaints, so it also believes more suspecting reports than can be
+    /// Reports can overtake complaints, so it also suspects if more reports do than can be
     /// Byzantine. And it suspects after a cut has announced new keys, rules or budgets, because
     /// such a change takes effect at the end of a term.
     pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
@@ -164,8 +164,8 @@ impl Order {
         cx.now.saturating_sub(term.first_ping_at) >= pause_us.saturating_mul(PINGS - 1)
     }
 
-    /// A sequencer that has signed two entries at one position can keep one replica busy replacing
-    /// entries, while the others notice no delay.
+    /// Returns whether the sequencer has signed two entries at one position. That can keep one
+    /// replica busy replacing entries, while the others notice no delay.
     fn has_equivocated(&self, cx: &Cx<'_>) -> bool {
         cx.misbehaviour.contains(&(self.log.cut().sequencer, TWO_ENTRIES))
     }

@@ -63,8 +63,9 @@ pub(crate) fn last_cut(
 /// Appoints the reporter that has been out of office longest (the rule "succession" in
 /// protocol.md). Only reporters are candidates, because they are known to be up.
 ///
-/// A cut has at least q reports, so any q successive terms have different sequencers. With a fixed
-/// ring, Byzantine proposers could leave out the honest reporters between their own seats.
+/// A cut has at least q reports, so any q successive terms have different sequencers. If seats took
+/// turns in a fixed order, Byzantine proposers could leave out the honest reporters between their
+/// own seats.
 fn appoint(cut: &mut LogHead, reporters: impl Iterator<Item = ReplicaIndex>) {
     for (seat, recency) in (0..).map(ReplicaIndex).zip(&mut cut.recency) {
         *recency = if seat == cut.sequencer { u8::MAX } else { recency.saturating_sub(1) };

@@ -53,8 +53,8 @@ impl Order {
     }
 
     /// Checks whether an operation may enter the mempool. Returns `Ok(Ok(_))` with the state of its
-    /// lane if it may, `Ok(Err(_))` with its result if it has run already, and `Err(_)` if it is
-    /// refused.
+    /// [lane](smt_types::LaneId) if it may, `Ok(Err(_))` with its result if it has run already, and
+    /// `Err(_)` if it is refused.
     fn admit(
         &mut self,
         cx: &Cx<'_>,
@@ -136,8 +136,7 @@ impl Order {
         }
     }
 
-    /// A confirmation has no effect apart from taking a place in the log, and no program sees it
-    /// because it names no object.
+    /// Signs a confirmation for the waiting clients. It names no object, so no program sees it.
     fn sign_confirmation(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me();
         let Some(keys) = cx.id.committee.keys(me.replica) else { return };
@@ -347,7 +346,7 @@ fn owner(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Owner {
 /// Returns the member that has signed `operation`, if it is a confirmation. Any other operation of
 /// a member is checked and paid for like a client's.
 ///
-/// Lanes take turns, so each member has only one lane for its confirmations.
+/// Only lane 0 counts, because lanes take turns and a member must not get extra turns.
 fn confirmer(cx: &Cx<'_>, operation: &Operation) -> Option<ReplicaIndex> {
     let is_own_lane = operation.lane == 0 && operation.payer == smt_types::Payer::Object;
     if operation.object != Address::default() || !operation.arguments.is_empty() || !is_own_lane {

@@ -17,9 +17,9 @@ use std::collections::BTreeSet;
 /// ledger.
 pub(super) const TASKS_MAX: usize = 256;
 
-/// A line's wait starts anew whenever one of its tasks has run, but no later than this many
-/// microseconds after its next task became due. Otherwise a Byzantine sequencer could let a queue
-/// grow without bound, by serving it just often enough.
+/// A line's wait restarts whenever one of its tasks has run, but counts at the latest from this
+/// many microseconds after its next task became due. Otherwise a Byzantine sequencer could let a
+/// queue grow without bound, by serving it just often enough.
 const QUEUED_US_MAX: u64 = 10_000_000;
 
 impl Order {
@@ -115,7 +115,8 @@ fn work_of(item: &Item) -> Work {
     }
 }
 
-/// Returns whether a lane still belongs to `share`, and its payer can pay for an operation.
+/// Returns whether a [lane](LaneId) still belongs to `share`, and its payer can pay for an
+/// operation.
 pub(super) fn is_paid(cx: &Cx<'_>, lane: &LaneId, share: Share) -> bool {
     share == Share::Confirmations
         || (cx.ledger.share(lane) == share && cx.ledger.unpaid(lane, agreed_us(cx)).is_none())

@@ -152,7 +152,7 @@ impl Log {
         self.me == self.cut.sequencer
     }
 
-    /// Returns the newest entry known to be final. All earlier entries are final too.
+    /// Returns the newest entry known to be final.
     #[must_use]
     pub fn last_final(&self) -> LogPoint {
         self.last
@@ -212,7 +212,7 @@ impl Log {
     }
 
     /// Returns whether this replica holds all entries up to `point` and knows that they are fixed.
-    /// A report counts towards a cut only if the log point in it passes this check.
+    /// A report counts towards a cut only if its [`LogPoint`] passes this check.
     #[must_use]
     pub fn proves(&self, point: LogPoint) -> bool {
         self.missing(point).is_none() && self.fixed_at(point.position) == Some(point.entry)
@@ -276,7 +276,7 @@ impl Log {
     }
 
     /// Adds an entry to the log, unless it is out of range or conflicts with an entry that the log
-    /// keeps. The sequencer adds its own entries this way too.
+    /// keeps.
     pub fn take(&mut self, placement: Placement) -> Taken {
         let LogPoint { position, entry } = placement.point;
         let is_current =
@@ -419,14 +419,14 @@ impl Log {
             .next()
     }
 
-    /// A replica must not sign after a fork, or while it suspects the sequencer (the rule
+    /// Returns `false` after a fork, or while this replica suspects the sequencer (the rule
     /// "suspicion" in protocol.md).
     fn may_sign(&self) -> bool {
         (!self.suspects || planted(Bug::VoteWhileDoubting)) && !self.forked
     }
 
-    /// A replica commits only to fixed entries, and only in order (the rule "commit" in
-    /// protocol.md).
+    /// Returns whether an entry may get our commit vote: it is fixed, and next in order (the rule
+    /// "commit" in protocol.md).
     fn may_commit(&self, placement: &Placement) -> bool {
         let is_next = placement.previous().position == self.committed.position
             && self.missing(placement.point).is_none();

@@ -30,7 +30,7 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Address, Bounded, CutValue, LogPoint};
 use std::sync::Arc;
 
-/// An entry is too old for a prepare vote if its stamp precedes the newest cut by more than one
+/// An entry is too old for a prepare vote if its [`Stamp`] precedes the newest cut by more than one
 /// epoch plus this many microseconds.
 const STAMP_AGE_MAX_US: u64 = 30_000_000;
 
@@ -104,8 +104,8 @@ impl Order {
         true
     }
 
-    /// The sequencer slows down while earlier entries await votes, and as the entries since the
-    /// last cut approach their limit.
+    /// Returns how long the next entry must wait. The sequencer slows down while earlier entries
+    /// await votes, and as the entries since the last cut approach their limit.
     fn entry_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (params, end, last) =
             (&cx.id.params, self.log.end().position, self.log.last_final().position);
@@ -168,8 +168,8 @@ impl Order {
         is_held
     }
 
-    /// `first` is the sequencer's own vote. The `wanted` entries, which the cut in progress needs,
-    /// are accepted even beyond the memory limit.
+    /// Handles an entry from a peer. `first` is the sequencer's own vote. The `wanted` entries,
+    /// which the cut in progress needs, are accepted even beyond the memory limit.
     pub(crate) fn on_entry(
         &mut self,
         cx: &mut Cx<'_>,
@@ -249,6 +249,7 @@ impl Order {
         Some(vote)
     }
 
+    /// Applies the conditions for a vote that the log cannot see: stamps, cuts and the budget.
     fn may_vote_on(&self, cx: &Cx<'_>, phase: Phase, position: u64) -> bool {
         if !self.has_increasing_stamp(position) {
             return false;
@@ -279,7 +280,6 @@ impl Order {
     /// it, because Byzantine replicas might not resend their prepares after we restart.
     pub(crate) fn store_proof(&self, cx: &mut Cx<'_>) {
         if let Some(fixed) = self.log.fixed() {
-            // The column's empty key is reserved for this quorum.
             cx.write(stored::put(Column::LogVote, Vec::new(), fixed));
         }
     }
@@ -291,8 +291,8 @@ impl Order {
         before.zip(self.stamp_at(position)).is_none_or(|(before, after)| after.is_above(before))
     }
 
-    /// In a triad only the sequencer needs our vote, because each voter gets the sequencer's vote
-    /// with the entry, and two votes are a quorum.
+    /// Sends our vote. In a triad only the sequencer needs it, because each voter gets the
+    /// sequencer's vote with the entry, and two votes are a quorum.
     fn send_vote(&self, cx: &mut Cx<'_>, vote: LogVote) {
         let sequencer = self.log.cut().sequencer;
         if !cx.id.is_pair_enough() {
@@ -337,7 +337,7 @@ impl Order {
     }
 
     fn count(&mut self, cx: &mut Cx<'_>, vote: LogVote) {
-        // A member asks for its newest vote after a restart, to check its store.
+        // Remember each member's newest vote, which it requests after a restart to check its store.
         let newest = self.seen.entry(vote.replica).or_insert(vote);
         if (vote.term, vote.point.position) >= (newest.term, newest.point.position) {
             *newest = vote;
@@ -416,7 +416,8 @@ impl Order {
                 continue;
             };
             let next = operation.seq.next().unwrap_or(operation.seq);
-            // The seq is used for both payers of gas, so the sequencer owes neither another entry.
+            // A lane and its twin share their seqs, so remove the operations up to this seq from
+            // both.
             let state = cx.ledger.lane(&key);
             let removed = [key, key.twin()]
                 .map(|key| self.mempool.remove_up_to(cx.now, &key, operation.seq, state));

@@ -4,8 +4,8 @@
 //!
 //! # Order
 //!
-//! The operations of a lane run in the order of their seqs. An operation is *in turn* if all
-//! earlier operations of its lane have run or are in the mempool, and *early* otherwise. It is
+//! The operations of a [lane](LaneId) run in the order of their seqs. An operation is *in turn* if
+//! all earlier operations of its lane have run or are in the mempool, and *early* otherwise. It is
 //! *listed* once a log entry contains it.
 //!
 //! Each lane belongs to the [`Share`] that pays for it. A share's lanes take turns in a round-robin
@@ -44,9 +44,9 @@
 //!
 //! # Times
 //!
-//! `now` is the wall clock. `time_us` is the shard's time, with which this replica would stamp a
-//! log entry now. Both are in microseconds. An operation is [timely](Operation::is_timely) if it
-//! has not expired by `time_us`, and does not expire too far after it.
+//! `now` is the wall clock. `time_us` is the time with which this replica would stamp a log entry
+//! now. Both are in microseconds. An operation is [timely](Operation::is_timely) if it has not
+//! expired by `time_us`, and does not expire too far after it.
 
 mod portion;
 
@@ -313,8 +313,8 @@ impl Mempool {
     }
 
     /// Displaces operations until the booking's portion has a free space, and returns them. An
-    /// operation that `is_in_turn` displaces early ones first. Any other is displaced only if
-    /// another share has a higher load than the booking's.
+    /// operation that `is_in_turn` displaces early ones first. Other operations are displaced only
+    /// if another share has a higher load than the booking's.
     fn make_room(&mut self, booking: &Booking, is_in_turn: bool) -> Vec<Waiting> {
         let may_displace =
             self.portions.get(&booking.from).is_some_and(|portion| portion.yields_to(booking));
@@ -511,7 +511,8 @@ impl Mempool {
     }
 
     /// Marks all operations as unlisted, because a new sequencer has taken over. Those that were
-    /// never retransmitted become due for that, because only the old sequencer may have them.
+    /// never retransmitted are now due for retransmission, because only the old sequencer may have
+    /// them.
     pub(crate) fn unlist_all(&mut self) {
         for waiting in self.lanes.values_mut().flat_map(|lane| lane.operations.values_mut()) {
             waiting.is_listed = false;

@@ -70,7 +70,7 @@ struct Turn {
 impl Order {
     /// Chooses the items of the next entry, and marks its operations as listed.
     pub(super) fn select(&mut self, cx: &Cx<'_>) -> Vec<Item> {
-        // An entry's first item runs unless the budget is empty.
+        // Wait while the budget is empty, because only then would the entry's first item not run.
         if self.term.owes_oldest && cx.ledger.budget().at(entry_time(cx)).level_ns() > 0 {
             self.term.owes_oldest = false;
             if let Some(item) = self.list_oldest(cx) {
@@ -95,7 +95,8 @@ impl Order {
     }
 
     /// Lists the operation or task that has waited longest, whatever its share's rank. Each term
-    /// begins with it, so progress does not depend on ranks that a predecessor has influenced.
+    /// begins with this item, so progress does not depend on ranks that the previous sequencer has
+    /// influenced.
     fn list_oldest(&mut self, cx: &Cx<'_>) -> Option<Item> {
         let task = self.tasks.values().min_by_key(|(since, _)| *since);
         let waiting = self.mempool.waiting(entry_time(cx));
@@ -107,11 +108,12 @@ impl Order {
         }
     }
 
+    /// Lists items from the shares in order of rank, until the entry is full or the budget runs
+    /// low.
     fn fill(&mut self, cx: &Cx<'_>) -> Vec<Item> {
         let (budgets, time_us) = (cx.ledger.budgets(), entry_time(cx));
         let (listed, lines) = self.listed(cx);
         let mut listed_ns = listed.values().copied().fold(0, u64::saturating_add);
-        // The entry is full once it adds one entry's limit of fuel, or reaches `LISTED_NS` in all.
         let full_ns = listed_ns
             .saturating_add(Cost { fuel: ENTRY_FUEL, bytes: 0 }.time_ns(&budgets))
             .min(LISTED_NS);
@@ -178,7 +180,8 @@ impl Order {
 
     /// Builds the priority queue of the shares that have items waiting. `listed` is the expected
     /// cost of each share's listed items, which is added to its rank. For the share's `demand`,
-    /// each waiting lane counts as one item, and each line of tasks as `OBJECT_TASKS` items.
+    /// each waiting [lane](smt_types::LaneId) counts as one item, and each line of tasks as
+    /// `OBJECT_TASKS` items.
     fn turns(
         &self,
         cx: &Cx<'_>,

@@ -45,9 +45,9 @@
 //! delayed, unless they cause surprises too.
 //!
 //! One promotion per surprise is slow if many shares are overdue, and cheap items need no such
-//! rationing. So a surprise of a quantum or more also *lifts* overdue shares that are cheap and
-//! weigh more than the surprising one, to about rank r / 2. The heaviest go first, and together
-//! they get half as much time as the surprise has taken.
+//! rationing. So a surprise of `QUANTUM_NS` or more also *lifts* overdue shares that are cheap and
+//! weigh more than the share that caused it, to about rank r / 2. The heaviest go first, and
+//! together they get half as much time as the surprise has taken.
 
 use crate::budget::{Share, scale};
 use smt_types::Address;
@@ -61,8 +61,8 @@ pub(super) const QUANTUM_NS: u64 = 10_000_000;
 /// The expected cost that is used to rank a share that has not run anything yet.
 const NEWCOMER_NS: u64 = QUANTUM_NS / 2;
 
-/// A new share with this many units of storage per waiting item keeps half of its lead over the
-/// expensive shares.
+/// A new share with this many units of storage per waiting item keeps half of its
+/// [lead](Shares::rank) over the expensive shares.
 const HALF_LEAD_UNITS: u32 = 64;
 
 /// The maximum number of tasks of one object in an entry. A line of tasks may be endless, so it
@@ -179,9 +179,9 @@ impl Shares {
     /// Returns a share's rank, where the lowest goes first. It is the share's debt plus the
     /// expected cost of its next item.
     ///
-    /// The amount by which that is below a quantum is the share's *lead* over the expensive shares.
-    /// A new share loses a part of its lead, which grows with its `demand`. To a replica that has
-    /// just started, all shares are new.
+    /// The amount by which the rank is below a quantum is the share's *lead* over the expensive
+    /// shares. A new share loses a part of its lead, which grows with its `demand`. To a replica
+    /// that has just started, all shares are new.
     ///
     /// Whatever its demand, a share ranks at most a quantum above its debt.
     pub(super) fn rank(&self, share: &Share, demand: u64) -> u64 {
@@ -383,7 +383,8 @@ pub(super) fn load(count: usize, weight: u32) -> u64 {
     scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
 }
 
-/// Deliveries and confirmations have no quota, so their demand is 0.
+/// Returns a share's demand, which is 0 for deliveries and confirmations because they have no
+/// quota.
 pub(super) fn demand_of(share: &Share, items: usize, units: impl Fn(&Address) -> u32) -> u64 {
     share.holder().map_or(0, |holder| load(items, units(holder)))
 }
@@ -393,8 +394,6 @@ fn least_demand((share, work): Line, units: impl Fn(&Address) -> u32) -> u64 {
 }
 
 /// Returns the weight of each contending [`Share`].
-///
-/// `units` returns the storage quota of a key or object.
 fn weights(shares: &BTreeSet<Share>, units: impl Fn(&Address) -> u32) -> BTreeMap<Share, u64> {
     let units = |share: &Share| share.holder().map_or(0, |holder| u64::from(units(holder)));
     let mut weights: BTreeMap<Share, u64> =

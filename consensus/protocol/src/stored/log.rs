@@ -95,7 +95,8 @@ fn cause_key(cause: &PaymentId) -> Vec<u8> {
     [&cause.0.0[..], &[3]].concat()
 }
 
-/// Returns the id, the method and the hash of the arguments of the attempt of `call` that has run.
+/// Looks up the attempt of `call` that has run, and returns its id, its method and the hash of its
+/// arguments.
 pub(crate) fn first_attempt(
     reader: &dyn Reader,
     call: &CallId,
@@ -141,7 +142,7 @@ pub fn log_cut(reader: &dyn Reader, position: u64) -> Option<(Epoch, u64, u64, E
     (first <= position).then_some((epoch, number_of(&key)?, first, term))
 }
 
-/// Returns the new entries of the cut of `epoch`, in order. Each is read when it is needed.
+/// Returns the new entries of the cut of `epoch`, in order.
 pub fn entries_of(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = Entry> {
     entry_keys(reader, epoch).filter_map(|(position, term)| entry(reader, position, term))
 }
@@ -166,8 +167,8 @@ pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Ou
     entry.numbered().filter_map(ran).collect()
 }
 
-/// An entry has a row in `Column::ObjectLog` for each object that it has called, directly or
-/// through another object.
+/// Returns the writes that delete an entry's rows in `Column::ObjectLog`, one for each object that
+/// it has called, directly or not.
 pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iterator<Item = Write> {
     let nested =
         outcomes(reader, entry).into_iter().flat_map(|(id, ..)| outputs(reader, &id).calls);
@@ -186,8 +187,8 @@ pub fn object_log(reader: &dyn Reader, object: &Address, position: u64) -> Vec<u
 }
 
 /// Returns the id and outcome of an item if it has run at `ordinal`. Being listed there is not
-/// enough: an operation that was not the next of its lane is skipped, and runs at a later ordinal
-/// or never.
+/// enough: an operation that was not the next of its [lane](smt_types::LaneId) is skipped, and runs
+/// at a later ordinal or never.
 #[must_use]
 pub fn outcome_at(
     reader: &dyn Reader,

@@ -191,8 +191,7 @@ impl CommitteeGate<'_> {
     /// Checks whether `certificate` lets this replica skip verifying the payers' signatures in the
     /// certificate's batch. If so, returns the number of payments in that batch.
     ///
-    /// Two conditions must hold: the committee is a triad, and every payment of the batch has a
-    /// quorum of votes. A follower never skips the signatures, because it audits the committee.
+    /// A follower never skips the signatures, because it audits the committee.
     pub(super) fn can_skip_payers(&self, certificate: &Certificate) -> Option<u16> {
         let (count, quorum) = (certificate.votes.first()?.bits.count(), self.committee.quorum());
         let is_in_triad = quorum == 2 && !self.node.is_follower();
@@ -399,8 +398,8 @@ impl CommitteeGate<'_> {
         if is_signed { Ok(()) } else { Err(Refused::Signature("phase certificate")) }
     }
 
-    /// If a view change cites a prepared value, it must have a quorum of prepare votes from an
-    /// earlier view of the same epoch.
+    /// Verifies a view change. If it cites a prepared value, it needs a quorum of prepare votes
+    /// from an earlier view of the same epoch.
     fn view_change(&self, change: &ViewChange) -> Result<(), Refused> {
         self.check_committee(&change.committee, "view change")?;
         if let Some(prepared) = &change.prepared {

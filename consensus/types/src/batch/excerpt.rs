@@ -4,10 +4,11 @@ use super::{Batch, BatchHeader, BatchTree, MAX_BATCH_PAYMENTS};
 use crate::{Bitmap, Bounded, Digest, Signature, SignedPayment};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Some payments of a batch, with the Merkle proof that they are in it. It may have all or none.
+/// Some payments of a batch, with the Merkle proof that they are in it. It may have all of the
+/// batch's payments, or none.
 ///
-/// Replicas store batches in this form, and fetch it for cuts. So payments that no cut takes cost
-/// neither lasting disk space nor a cut's time.
+/// Replicas store batches in this form, and fetch excerpts to execute a cut. So a payment that no
+/// cut includes is neither stored for good nor downloaded for a cut.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Excerpt {
     /// The batch's header.
@@ -18,8 +19,8 @@ pub struct Excerpt {
     pub selected: Bounded<SignedPayment, { MAX_BATCH_PAYMENTS as usize }>,
     /// Which of the batch's payments are included.
     pub bits: Bitmap,
-    /// The nodes of the payments' paths that do not follow from the payments, from the leaves
-    /// upwards, and within a level from left to right.
+    /// The Merkle nodes that the proof needs and that cannot be computed from `selected`. They are
+    /// ordered from the leaves upwards, and within a level from left to right.
     pub siblings: Bounded<Digest, { MAX_BATCH_PAYMENTS as usize }>,
 }
 
@@ -71,7 +72,8 @@ impl Excerpt {
         siblings.next().is_none().then_some(tree)
     }
 
-    /// Returns whether the excerpt has a payment, and proves that its payments are in the batch.
+    /// Returns whether the excerpt has at least one payment, and its payments hash to the header's
+    /// root.
     #[must_use]
     pub fn is_consistent(&self) -> bool {
         self.bits.count() == self.header.count
@@ -100,6 +102,7 @@ impl Excerpt {
         }
     }
 
+    /// Builds the excerpt with the payments `bits` from other excerpts of one batch.
     fn gather(sources: &[&Excerpt], bits: Bitmap) -> Option<Excerpt> {
         let trees: Vec<BatchTree> = sources.iter().filter_map(|source| source.tree()).collect();
         let node_at =

@@ -9,8 +9,8 @@ use crate::{Amount, Digest, Epoch, NetworkId, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// The maximum number of times that a network can be restarted. Each restart skips 2^32 log
-/// positions, which raises the ordinals of all later operations. This bound keeps them below 2^53,
-/// so that JavaScript clients can represent them exactly.
+/// positions, which raises the [ordinals](crate::log::ordinal) of all later operations. This bound
+/// keeps the ordinals below 2^53, so that JavaScript clients can represent them exactly.
 pub const MAX_ANCESTORS: usize = 1024;
 
 /// Describes the *predecessor*, the old network that a genesis continues, and the state that the
@@ -21,15 +21,15 @@ pub struct Predecessor {
     pub ancestors: Bounded<Ancestor, MAX_ANCESTORS>,
     /// The state in which each new shard starts, in shard order.
     pub starts: Bounded<StartState, MAX_SHARDS>,
-    /// The network on which the shielded pool was founded, if the new network takes a pool over. A
-    /// copy of a network that is made for development never takes the pool over, because private
-    /// transfers made in the copy would also be valid in the original.
+    /// The network on which the [shielded pool](super::NamedPool) was created, if the new network
+    /// takes a pool over. A copy of a network that is made for development never takes the pool
+    /// over, because private transfers made in the copy would also be valid in the original.
     pub pool: Option<PoolOrigin>,
 }
 
 /// A network that another one continues. Its keys may have leaked since it stopped, so its
-/// signatures prove nothing. A record of it is trusted only if hashes link that record to one of
-/// its last headers.
+/// signatures prove nothing. A record from this network is trusted only if hashes link it to one of
+/// the `last_headers`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Ancestor {
     /// The ancestor's network number.
@@ -38,9 +38,9 @@ pub struct Ancestor {
     pub genesis_hash: Digest,
     /// The fee that each of its payments has cost.
     pub fee: Amount,
-    /// It had 3^level shards.
+    /// The ancestor had 3^level shards.
     pub level: u8,
-    /// The last header of each of them, in shard order.
+    /// The last header of each of its shards, in shard order.
     pub last_headers: Bounded<LastHeader, MAX_SHARDS>,
 }
 
@@ -83,12 +83,12 @@ pub struct LastHeader {
 /// derived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PoolOrigin {
-    /// The number of the network on which the pool was founded.
+    /// The number of the network on which the pool was created.
     pub network: NetworkId,
     /// That network's genesis hash.
     pub genesis_hash: Digest,
-    /// The founding network's level: it had 3^level shards.
+    /// That network's level: it had 3^level shards.
     pub level: u8,
-    /// The founding network's price for the first unit of storage, or 0 if it had no prices.
+    /// That network's price for the first unit of storage, or 0 if it had no prices.
     pub unit_price: Amount,
 }

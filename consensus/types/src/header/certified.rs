@@ -106,7 +106,7 @@ impl SnapshotHeader {
     }
 
     /// Verifies that this header is well formed, and that `signatures` are the double signatures of
-    /// q replicas of `committee`. This costs q ed25519 and q BabyJubJub verifications.
+    /// q replicas of `committee`.
     ///
     /// # Errors
     /// Any [`HeaderError`] except [`HeaderError::Links`]. A header of epoch 0 is always refused.

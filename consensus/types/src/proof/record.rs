@@ -109,9 +109,8 @@ impl Record {
         }
     }
 
-    /// Verifies that `path` leads from the history's root to this record. `parts` has that root
-    /// among the components of the shard's state root, and must describe the state after the cut of
-    /// epoch `newest`.
+    /// Verifies that `path` leads from the history's root to this record. `parts` must be those of
+    /// the shard's state after the cut of epoch `newest`.
     ///
     /// # Errors
     /// [`SlotProofError`] for the first check that fails.
@@ -139,7 +138,8 @@ impl Record {
 pub struct HistoryReceipt {
     /// A header of the record's epoch, or of a later one.
     pub header: SnapshotHeader,
-    /// The signatures of a quorum over the header. The last header of an old network has none.
+    /// The signatures of a quorum over the header. An old network's [last
+    /// header](crate::genesis::LastHeader) has none.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
     /// The hand-overs from genesis to the committee that has signed.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
@@ -181,7 +181,8 @@ pub enum HistoryReceiptError {
     /// The committee has not certified the header.
     #[error(transparent)]
     Header(#[from] HeaderError),
-    /// The receipt is from before a restart, and does not lead to a last header.
+    /// The receipt is from before a restart, and its header is not one of the old network's last
+    /// headers.
     #[error(
         "it is from before a restart of the network, and the old keys prove nothing any more. \
          `smt-node verify` exchanges it for one that does"
@@ -198,7 +199,8 @@ pub enum Authority<'a> {
     /// The genesis committee of the header's shard, from which the receipt's hand-overs lead to the
     /// committee that has signed.
     Committee(&'a Committee),
-    /// The header's network, as a later genesis lists it. The header must be a last header.
+    /// The header's network, which has since been restarted. The header must be one of its
+    /// `last_headers`.
     Ancestor(&'a Ancestor),
 }
 

@@ -136,8 +136,8 @@ impl Balances {
     /// Applies the next cut to the accounts. The result is not verified against the certified
     /// header until [`Balances::trie`] is called.
     pub(crate) fn apply(&mut self, decided: &Decided, fee: Amount) -> Result<(), Flaw> {
-        // An account may spend what it receives in the same cut, so only the balance after all its
-        // postings has to be in range.
+        // An account may spend what it receives in the same cut, so only the sum of all changes to
+        // its balance has to be in range.
         let mut sums: BTreeMap<Address, i128> = BTreeMap::new();
         for Posting { account, amount, .. } in
             postings(&decided.body, decided.cut.header.shard, fee)
@@ -156,7 +156,7 @@ impl Balances {
                     .map(|kept| (address, kept)),
             );
         }
-        // Each payment, void slot and restart's debit uses up one seq of its payer.
+        // Each payment, void slot and debit by a restart uses up one seq of its payer.
         for slot in decided
             .body
             .payments

@@ -3,8 +3,8 @@
 //!
 //! A header commits to its cut's [`Body`] in two ways. First, it commits to the root of the cut's
 //! [`Transactions`], a Merkle trie with one record for each payment, credit, void slot and outcome
-//! of an operation. Second, it commits to the log point at which the shard's log ends. Verification
-//! recomputes both from the body.
+//! of an operation. Second, it commits to the [`LogPoint`] at which the shard's log ends.
+//! Verification recomputes both from the body.
 
 use crate::error::Flaw;
 use crate::frame::Frame;
@@ -41,7 +41,7 @@ pub struct Decided {
     pub transactions: Transactions,
 }
 
-/// The commitments from a verified preface that the body of one epoch must match.
+/// The commitments from a verified [`Preface`] that the body of one epoch must match.
 #[derive(Clone, Copy, Debug)]
 pub struct Expected<'a> {
     summary: &'a Summary,
@@ -57,8 +57,8 @@ impl<'a> Expected<'a> {
         Some(Expected { summary, log: preface.cut(epoch.checked_sub(1)?)?.parts.log })
     }
 
-    /// Returns the commitments for each epoch of the span that has a frame, in order. An epoch in
-    /// which nothing happened has no frame.
+    /// Returns the commitments for each epoch of the span that has a [`Frame`], in order. An epoch
+    /// in which nothing happened has no frame.
     pub fn all(preface: &'a Preface) -> impl Iterator<Item = Expected<'a>> {
         preface
             .span
@@ -142,8 +142,8 @@ impl<'a> Expected<'a> {
         Ok(Body { entries, ..body })
     }
 
-    /// Decodes a frame, and returns its body without the log entries. It passes each of those to
-    /// `visit`, which has to read all of the entry's outcomes.
+    /// Decodes a frame, and returns its body without the log entries. Each entry is passed to
+    /// `visit` instead, which has to read all of the entry's outcomes.
     fn decode_with(
         &self,
         frame: &Frame,
@@ -219,8 +219,8 @@ fn read_list<T: BorshDeserialize>(
     (0..count).map(|_| T::deserialize_reader(&mut source)).collect()
 }
 
-/// Reads one outcome. The limits on a call's answer and events keep a true one shorter than a
-/// message.
+/// Reads one outcome. The limits on a call's answer and events keep a genuine outcome below
+/// `MAX_MESSAGE_BYTES`.
 fn read_outcome(source: &mut dyn Read) -> io::Result<RanOperation> {
     RanOperation::deserialize_reader(&mut source.take(MAX_MESSAGE_BYTES as u64))
 }

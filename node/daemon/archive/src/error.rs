@@ -1,7 +1,4 @@
 //! The errors of reading, writing and downloading a shard's archive.
-//!
-//! An [`ArchiveError`] adds to a [`Flaw`] where the data came from, and also covers I/O errors and
-//! missing epochs.
 
 use crate::span::Span;
 use smt_types::header::HeaderError;
@@ -48,7 +45,8 @@ pub enum Flaw {
     /// A restart has continued the shard from an earlier state than this epoch's.
     #[error("a restart of the network has lost its epoch {0}")]
     Lost(u64),
-    /// The segment is a last epoch, for which only a later genesis vouches.
+    /// The segment holds an old network's [last epoch](smt_types::genesis::LastHeader), for which
+    /// only a later genesis vouches.
     #[error("a restart has written it, so give the genesis hash of the network after the restart")]
     Restarted,
     /// The body of this epoch is not the one that its header commits to.

@@ -30,7 +30,7 @@ use tempfile::NamedTempFile;
 pub const GENESIS: &str = "genesis.bin";
 
 /// The maximum number of segments that are kept open. Each takes a file descriptor, and about 200
-/// KB for its preface.
+/// KB for its [`Preface`].
 const OPEN_MAX: usize = 8;
 
 /// The age at which an unchanged temporary file is assumed to be left over from a crashed process.
@@ -191,7 +191,8 @@ impl Folder {
     }
 
     /// If the network has been restarted, verifies that the segments from the epoch `first` on lead
-    /// to the last header. Their signatures prove too little, because the keys may have leaked.
+    /// to its [last header](smt_types::genesis::LastHeader). Their signatures prove too little,
+    /// because the keys may have leaked.
     ///
     /// # Errors
     /// [`ArchiveError`].
@@ -308,8 +309,8 @@ impl Folder {
         Ok(())
     }
 
-    /// Verifies and writes the segment for `preface`, and deletes the pieces that it replaces.
-    /// `frame_of` supplies each frame, and `origin` names the source in errors.
+    /// Verifies and writes the segment for `preface`, and deletes the [pieces](Listing::pieces)
+    /// that it replaces. `frame_of` supplies each frame, and `origin` names the source in errors.
     ///
     /// Each frame is verified against the preface before it is written. The preface does not cover
     /// the payers' signatures, so `check` should verify them, unless the source has already done

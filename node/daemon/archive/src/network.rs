@@ -1,8 +1,8 @@
 //! Finds a network's files in an archive, and those of the [ancestors](Ancestor) that it continues.
 //!
-//! One archive serves a network through all its restarts. The network that was founded has its
-//! genesis and its shards' folders at the top. Each later one has them in a subfolder, which is
-//! named with the first 16 digits of its genesis hash.
+//! One archive serves a network through all its restarts. The original network has its genesis and
+//! its shards' folders at the top. Each later one has them in a subfolder, which is named with the
+//! first 16 digits of its genesis hash.
 
 use crate::error::{ArchiveError, Flaw};
 use crate::folder::{Folder, GENESIS};
@@ -15,8 +15,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Returns the subfolder, ending in a slash, that has the network with this genesis hash if that
-/// network continues another.
+/// Returns the subfolder, ending in a slash, for a restarted network with this genesis hash.
 #[must_use]
 pub fn subfolder_of(Digest(hash): Digest) -> String {
     format!("{:016x}/", u64::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
@@ -31,7 +30,7 @@ pub struct ArchivedNetwork {
     pub hash: Digest,
     /// The shards and committees that it defines.
     pub network: Arc<Network>,
-    /// How the network has ended, if a later genesis is the one that is trusted.
+    /// How the network has ended, if it is an ancestor of the trusted network.
     pub ended: Option<Ancestor>,
 }
 
@@ -92,7 +91,7 @@ impl ArchivedNetwork {
     /// Returns the root of trust for this network's shard that contains `shard`.
     ///
     /// # Panics
-    /// If `shard` is a triangle of this network's shards.
+    /// If `shard` has fewer digits than this network's shards.
     #[must_use]
     pub fn trust(&self, shard: ShardAddress) -> Trust {
         let trust = shard.prefix(self.genesis.level).and_then(|own| Trust::new(&self.network, own));

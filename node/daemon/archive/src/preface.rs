@@ -17,8 +17,9 @@ use smt_types::header::HeaderSignature;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Bounded, Epoch, HandOver, SnapshotHeader};
 
-/// The maximum number of summaries in a preface. A preface covers up to one volume, and may need up
-/// to another volume of later epochs to reach a certified header.
+/// The maximum number of summaries in a preface. A preface covers up to one
+/// [volume](VOLUME_EPOCHS), and may need up to another volume of later epochs to reach a certified
+/// header.
 const SUMMARIES_MAX: usize = 512;
 const _: () = assert!(SUMMARIES_MAX as u64 == 2 * VOLUME_EPOCHS);
 
@@ -88,7 +89,7 @@ pub struct Preface {
     pub span: Span,
     /// The cut before the span.
     pub before: Cut,
-    /// The history as of the cut before the span.
+    /// The shard's Merkle log of epochs, as of the cut before the span.
     pub history: History,
     /// The cuts of the span. Not every header is signed by a quorum, so the list continues past the
     /// span until it reaches a certified header.

@@ -16,8 +16,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 /// Builds the history receipt for `record`, which must be part of the cut `decided`. Its path leads
-/// to the certified header of that cut's segment, or to the last header if the network has been
-/// restarted.
+/// to the certified header of that cut's segment, or to the [last
+/// header](smt_types::genesis::LastHeader) if the network has been restarted.
 ///
 /// # Errors
 /// [`ArchiveError`] if a segment on the way is missing or damaged.
@@ -37,13 +37,14 @@ pub fn receipt(
         proof: SeqProof { parts: top.parts, slot },
         record,
     };
-    // This fails for a segment that the old network's keys have signed beside the kept history.
+    // This fails for a segment that the old network's keys have signed, but that is not in the
+    // history that the restart has kept.
     receipt.check_path().map_err(|_| folder.invalid()(Flaw::Chain(decided.cut.epoch())))?;
     Ok(receipt)
 }
 
-/// Builds paths to records in the history of a given size. The nodes of the history come from the
-/// prefaces of the folder's segments, of which one path needs a few dozen at most.
+/// Builds paths to records in the history of a given size. The history's nodes come from the
+/// prefaces of the folder's segments. One path needs a few dozen prefaces at most.
 pub(crate) struct Paths<'a> {
     folder: &'a Folder,
     size: u64,

@@ -14,7 +14,8 @@
 //! Each header is proven by a [`Preface`], as in a segment.
 //!
 //! A statement has one [`Part`] for each network that its dates touch. An old network's keys may
-//! have leaked, so the paths of its lines lead to its last header, which the newest genesis names.
+//! have leaked, so the paths of its lines lead to its [last
+//! header](smt_types::genesis::LastHeader), which the newest genesis names.
 //!
 //! A statement file consists of the line `smt statement 1`, one uncompressed [`Frame`] with
 //! the [`Statement`], and a checksum.
@@ -48,8 +49,8 @@ const MAGIC: &[u8] = b"smt statement 1\n";
 pub enum Movement {
     /// A payment that the account made, or received from a key of the same shard.
     Payment(SignedPayment),
-    /// Money that the account received from another shard, from an object or as collected fees,
-    /// or an adjustment.
+    /// Money that the account received from another shard, from an object or as collected fees, or
+    /// a restart's adjustment of its balance.
     Credit(Credit),
     /// A seq of the account that a cut used up without a payment.
     Void(Seq),
@@ -177,8 +178,8 @@ impl Boundary {
         Ok(Boundary { epoch, preface, proof: trie.account_proof(account) })
     }
 
-    /// Returns whether the preface proves that this cut is the last one before `time_us`. That
-    /// takes the next cut's header too. The statement must have passed [`Statement::verify`].
+    /// Returns whether the preface proves that this cut is the last one before `time_us`. The proof
+    /// needs the next cut's header too. The statement must have passed [`Statement::verify`].
     #[must_use]
     pub fn is_last_before(&self, time_us: u64, genesis: &Genesis) -> bool {
         let own = self.preface.cut(self.epoch);
@@ -212,7 +213,7 @@ pub struct Statement {
 /// What has happened to the account in one network.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Part {
-    /// Set if the network is an ancestor of the statement's.
+    /// Set if this part's network is an ancestor of the statement's network.
     pub ended: Option<Ended>,
     /// The last cut before the part.
     pub opening: Boundary,
@@ -241,9 +242,9 @@ pub struct Ended {
 pub struct Proven<'a> {
     /// The fee of a payment in the part's network.
     pub fee: Amount,
-    /// The last cut before the statement, with the account after it.
+    /// The last cut before the part, with the account after it.
     pub opening: (&'a Cut, Account),
-    /// The last cut of the statement, with the account after it.
+    /// The last cut of the part, with the account after it.
     pub closing: (&'a Cut, Account),
     /// Everything that has happened in between.
     pub lines: Vec<ProvenLine<'a>>,

@@ -21,10 +21,10 @@ pub struct Trust {
     pub genesis: SnapshotHeader,
     /// The fee of a payment, which the genesis fixes.
     pub fee: Amount,
-    /// The shard's last header, if its network has been restarted.
+    /// The shard's [`LastHeader`], if its network has been restarted.
     pub last: Option<LastHeader>,
     first: Arc<Committee>,
-    /// The longest succession seen so far.
+    /// The longest [`Succession`] of committees seen so far.
     known: Mutex<Succession>,
     /// The succession of the last verified header. Most files have the same hand-overs as the
     /// previous file, so this cache avoids verifying them again.
@@ -80,7 +80,8 @@ impl Trust {
         self.last.is_some() || lock(&self.known).hand_over_after(header.epoch).is_some()
     }
 
-    /// Checks that no restart has abandoned `header`, as far as the last header alone shows that.
+    /// Checks that no restart has abandoned `header`: it must be the shard's last header, or have
+    /// an earlier epoch.
     ///
     /// # Errors
     /// [`Flaw::Lost`].
@@ -91,7 +92,8 @@ impl Trust {
     }
 
     /// Verifies that `header` is signed by a quorum of the committee that served in its epoch.
-    /// `hand_overs` must lead from the genesis to that committee. A last header needs neither.
+    /// `hand_overs` must lead from the genesis to that committee. The shard's last header needs
+    /// neither signatures nor hand-overs.
     ///
     /// # Errors
     /// [`Flaw`] naming the first fault.

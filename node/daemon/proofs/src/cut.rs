@@ -1,5 +1,5 @@
-//! Decides whether a triangle of shards needs a new `Step` proof in a [proof round](crate::Rounds),
-//! and plans that proof.
+//! Decides whether a triangle of shards needs a new [`Step`](Tiling) proof in a [proof
+//! round](crate::Rounds), and plans that proof.
 
 use crate::job::{Circuit, Job};
 use crate::round_proof::RoundProof;

@@ -2,8 +2,8 @@
 //! [workers](crate::Worker).
 //!
 //! For each recent [proof round](Rounds), a node keeps one proof of each proven triangle that
-//! contains its shard. The smallest of these triangles is proven by a `Step`, and each larger
-//! triangle by a `Join` of its three parts.
+//! contains its shard. The smallest of these triangles is proven by a [`Step`](Tiling), and each
+//! larger triangle by a `Join` of its three parts.
 //!
 //! Anybody can make valid proofs, so validity is not enough. The node keeps a proof only if:
 //!
@@ -279,7 +279,7 @@ impl Held {
     }
 
     /// Returns the kept proofs between the node's shard and `offered`, from the `Step` upwards.
-    /// Fails unless each is one of the three that the next higher proof has joined.
+    /// Fails unless each of them is among the three parts of the next higher `Join`.
     fn below(&self, offered: &RoundProof) -> Result<Vec<RoundProof>, Refusal> {
         let (round, mut path) = (self.round_of(offered), Vec::new());
         for triangle in self

@@ -9,8 +9,9 @@ const PERIOD_US: u64 = 60_000_000;
 /// prove.
 ///
 /// Only proofs of the same global cut can be joined, so workers that never talk to each other must
-/// choose the same round. They choose the multiples of `period`, about one round per minute. A
-/// network that one `Step` covers needs no such agreement, and each of its rounds is a proof round.
+/// choose the same round. They choose the multiples of `period`, about one round per minute. If a
+/// single [`Step`](Tiling) proves the whole network, nothing is joined, so every round is a proof
+/// round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rounds {
     round_us: u64,

@@ -2,10 +2,11 @@
 //! before they take over. Workers do not talk to each other, so each computes this from triangle
 //! addresses alone.
 //!
-//! The `Join` of a triangle T that is larger than a worker's [home](crate::Settings::home) belongs
-//! to the worker whose home has T's address followed by the trits 1, 0, …, 0. For example, if homes
-//! have three trits, worker `210` joins triangle `2`, and worker `100` joins the whole network. So
-//! each worker owns at most one `Join` outside its home.
+//! The [`Join`](Tiling) of a triangle T that is larger than a worker's
+//! [home](crate::Settings::home) belongs to the worker whose home has T's address followed by the
+//! trits (base-3 digits) 1, 0, …, 0. For example, if homes have three trits, worker `210` joins
+//! triangle `2`, and worker `100` joins the whole network. So each worker owns at most one `Join`
+//! outside its home.
 //!
 //! Waiting is measured in [turns](crate::Settings::patience). If a proof is missing, other workers
 //! take over in the order of their addresses, in *waves* that double in size: one worker after one

@@ -5,8 +5,8 @@
 //! there is a proof of the whole network.
 //!
 //! The worker first proves its [home](Settings::home), and then climbs towards the root. At each
-//! level it waits for the proofs of the two sibling triangles, and then for the `Join` of all
-//! three. If a proof is overdue, the worker makes it itself, so a single surviving worker can
+//! level it waits for the proofs of the two sibling triangles, and then for the [`Join`](Tiling) of
+//! all three. If a proof is overdue, the worker makes it itself, so a single surviving worker can
 //! finish the round, however slow it is.
 //!
 //! The worker needs no storage, because all of its state can be fetched or computed again.

@@ -5,8 +5,8 @@
 use smt_ledger::PastBytes;
 use smt_types::ShardAddress;
 
-/// The default size of all caches together, in MiB. With up to nine shards, it is 27 shares of
-/// 16 MiB.
+/// The default size of all caches together, in MiB. With up to nine shards, the caches divide it
+/// into 27 shares of 16 MiB.
 pub const CACHE_MIB: u32 = 432;
 
 /// The smallest size of all caches together, in MiB. It gives the store a write buffer of about one

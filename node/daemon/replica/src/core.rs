@@ -86,8 +86,8 @@ pub(crate) struct Core {
     pub(crate) room: Room,
     pub(crate) disk_space: DiskSpace,
     /// Hand-overs that arrived during a pause and still have to be stored. They must not be
-    /// dropped. The in-memory roster has already added them, so this node would never request them
-    /// again.
+    /// dropped. The in-memory [`Roster`] has already added them, so this node would never request
+    /// them again.
     pub(crate) deferred: BTreeMap<(ShardAddress, Epoch), Job>,
     /// Results from the programs thread that arrived during a pause. They must be kept, because the
     /// core waits for them and they are not sent twice.
@@ -100,7 +100,7 @@ pub(crate) struct Core {
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
     pub(crate) adoption: Option<Box<Adoption>>,
-    /// The memory limits for earlier cuts, which a fetched ledger has to get too.
+    /// The memory limits for the state of earlier cuts, which are also applied to a fetched ledger.
     pub(crate) past_bytes_max: PastBytes,
     /// Whether the ledger is an empty placeholder, on which nothing must be executed. This happens
     /// if the network continues a stopped network, and this node was started without the file with
@@ -508,6 +508,8 @@ impl Core {
         }
     }
 
+    /// Sends the messages among `effects`, grouped by recipient. A follower sends only its
+    /// requests.
     fn send_messages(&self, effects: &[Effect]) {
         let me = self.replica.me();
         let mut outgoing: BTreeMap<NodeId, Vec<Bytes>> = BTreeMap::new();
@@ -563,6 +565,7 @@ impl Core {
         }
     }
 
+    /// Records an event in the log, the status and the gauges, and publishes it to clients.
     fn handle_event(&self, event: &Event) {
         let node = self.replica.me();
         match event {

@@ -121,7 +121,8 @@ fn bit(stage: Stage) -> usize {
 }
 
 impl Events {
-    /// Sends each payment that reaches one of `stages` to `sink`, until the sink is closed.
+    /// Sends `sink` the id of each payment that reaches one of `stages`, until the sink is closed.
+    /// Stages that are not in [`STAGES_FOLLOWED`] are ignored.
     pub fn subscribe(&self, stages: Vec<Stage>, sink: EventSink) {
         let mut subscribers = lock(&self.subscribers);
         subscribers.retain(|subscriber| !subscriber.sink.is_closed());
@@ -191,8 +192,8 @@ impl Events {
         self.activity.subscribe()
     }
 
-    /// Subscribes to notifications that an applied record has arrived late, after its batch was
-    /// included in a cut.
+    /// Subscribes to notifications that an [applied record](smt_types::vote::Applied) has arrived
+    /// late, after its batch was included in a cut.
     pub fn late_records(&self) -> watch::Receiver<()> {
         self.late_records.subscribe()
     }

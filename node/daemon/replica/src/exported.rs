@@ -2,8 +2,8 @@
 //! of the network.
 //!
 //! Payments that the old network makes after the export do not count in the new one, but their
-//! payees could not tell. So such a replica does not start, for example after a reboot. An operator
-//! who calls the restart off deletes the file.
+//! payees could not tell. So a replica with this file refuses to start, for example after a reboot.
+//! An operator who calls the restart off deletes the file.
 
 use smt_base::durable;
 use std::io;

@@ -1,5 +1,5 @@
-//! Caches the summaries of triangles from recent rounds, whether they were computed here or fetched
-//! from other replicas.
+//! Caches the summaries of triangles from recent [rounds](smt_types::hierarchy::round_us), whether
+//! they were computed here or fetched from other replicas.
 
 use smt_hierarchy::{Summary, Verified};
 use smt_types::message::NodeId;

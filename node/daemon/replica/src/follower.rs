@@ -49,6 +49,8 @@ pub(crate) struct Follower {
 }
 
 impl Follower {
+    /// Sends the core's queries until the core ends. After a replica has timed out, other replicas
+    /// are preferred for `AVOID_AFTER_TIMEOUT`.
     pub(crate) async fn run(mut self) {
         let mut queries = Queries::default();
         let (mut answers, mut silent) = (JoinSet::new(), BTreeMap::new());

@@ -38,7 +38,7 @@ pub struct Pulse {
     /// The time since the replica executed its newest cut, by the monotonic clock. `None` if it has
     /// executed none since it started.
     pub since_cut_us: Option<u64>,
-    /// When the core thread last finished a group of inputs. See [`Gauges`].
+    /// When the core thread last finished a group of inputs.
     pub beat_us: u64,
     /// The number of epochs that the shard has certified, but that this replica has not decided.
     pub behind: u64,

@@ -21,8 +21,8 @@ use tracing::debug;
 /// The number of headers remembered per shard, so that each is verified only once.
 const HEADERS_MAX: usize = 64;
 
-/// A summary is relayed only if its round is close to the current one. The pair gives how many
-/// rounds it may be behind, and how many ahead.
+/// A summary is relayed only if its [round](smt_types::hierarchy::round_us) is close to the current
+/// one. The pair gives how many rounds it may be behind, and how many ahead.
 const ROUNDS: (u64, u64) = (8, 1);
 
 /// A header with at least this many signatures is verified with `block_in_place`, because verifying
@@ -36,6 +36,7 @@ pub(super) struct Gossip {
 }
 
 impl Gossip {
+    /// Verifies a gossiped snapshot, passes it on if it is of use, and returns whether to relay it.
     pub(super) async fn validate(
         &mut self,
         handle: &ReplicaHandle,
@@ -91,7 +92,7 @@ impl Gossip {
             Err(refused) => {
                 debug!(%refused, "gossiped snapshot refused");
                 // The sender is at fault unless the snapshot names a replaced or unknown committee.
-                // For an unknown one, `refused` also has the sender asked for hand-overs.
+                // If the committee is unknown, `refused` also requests hand-overs from the sender.
                 return if handle.refused(sender, &refused) == Taken::Refused {
                     Validation::Reject
                 } else {

@@ -63,7 +63,8 @@ pub struct Status {
     /// A description of the mismatch, if the money in the last complete global cut does not add up
     /// to the genesis supply.
     pub false_sum: Option<String>,
-    /// The shards in which this replica's partner has consumed credits that are not in our outbox.
+    /// The shards in which this replica's [partner](smt_consensus::topology) has consumed credits
+    /// that are not in our outbox.
     pub unmatched: BTreeSet<ShardAddress>,
     /// How often the replica has skipped cuts by fetching a later state.
     pub states_fetched: u64,
@@ -114,10 +115,10 @@ pub struct ReplicaHandle {
     pub caches: CacheSizes,
     /// The epochs that the replica has in its store and in its archive.
     pub past: Arc<Past>,
-    /// The same, together with the epochs from before restarts of the network.
+    /// The epochs of `past`, together with those from before restarts of the network.
     pub lineage: Lineage,
     /// The top directory of the archive, if the operator has named one. The newest epochs are then
-    /// sealed every few seconds, and when the node shuts down.
+    /// [sealed](crate::archiver) every few seconds, and when the node shuts down.
     pub archive_dir: Option<std::path::PathBuf>,
 }
 

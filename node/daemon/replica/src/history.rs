@@ -2,8 +2,9 @@
 //! queries.
 //!
 //! Recent payments come from the store. Its index has one [`HistoryRow`] for each entry of an
-//! account's history. Most rows only point to the batch or the parcel that contains the payment.
-//! Older payments come from the archive, where each cut contains the payments themselves.
+//! account's history. Most rows only point to the batch or the [parcel](smt_types::credit::Parcel)
+//! that contains the payment. Older payments come from the archive, where each cut contains the
+//! payments themselves.
 
 use smt_archive::body::Decided;
 use smt_consensus::Reader;

@@ -38,8 +38,8 @@ const GROUP_BYTES: usize = 256 << 10;
 /// The number of permits for peers' messages in the core's queue. A message takes one for each
 /// `PERMIT_BYTES`, or part of them.
 ///
-/// Senders take turns in the swarm's queue, and the core's queue keeps that order. So these limits
-/// bound how much of a flood can be ahead of a message that has had its turn.
+/// Senders take turns in the swarm's queue, and the core's queue keeps that order. So the permits
+/// limit how much of a flood can be ahead of a message that has left the swarm's queue.
 pub(crate) const PERMITS: usize = 1024;
 const PERMIT_BYTES: usize = 8 << 10;
 

@@ -1,9 +1,10 @@
 //! A shard's history through all restarts of its network, and the search in its archive.
 //!
-//! The shard's *lineage* is the shard itself, and each ancestor's shard that contained it. Every
-//! network counts its epochs from 0. Here they are numbered through instead: an epoch's *running
-//! number* adds the epochs of all earlier networks. So a network's epoch 0 is its predecessor's
-//! last epoch, and without a restart both numbers are equal.
+//! The shard's *lineage* is the shard itself, and the shard that contained it in each
+//! [ancestor](smt_types::genesis::Ancestor) of the network. Every network counts its epochs from 0.
+//! Here the count continues across restarts: an epoch's *running number* adds the epochs of all
+//! earlier networks. So a network's epoch 0 has the same running number as its predecessor's last
+//! epoch. Without a restart, running numbers equal epochs.
 //!
 //! The store holds an index of the archive in [`Column::Archived`]. It maps an account's address,
 //! or the id of a payment or operation, to the running numbers of the epochs in which it occurs. So
@@ -64,7 +65,7 @@ pub(crate) fn tags(
             tags.extend([tag_of_id(&posting.id.0), tag_of_address(&posting.account)]);
         }
     }
-    // A cancellation has no posting if the network has no fees.
+    // List cancellations separately, because they change no balance if the network has no fees.
     for signed in body.payments.iter().filter(|signed| signed.payment.amount == Amount::ZERO) {
         tags.extend([tag_of_id(&signed.payment.id().0), tag_of_address(&signed.payment.payee)]);
     }
@@ -177,8 +178,7 @@ impl Lineage {
         self.earlier.get(number).unwrap_or(&self.current)
     }
 
-    /// Returns the generation that has the epoch with this running number, and its own number for
-    /// it.
+    /// Converts a running number to its generation and its epoch in that generation.
     #[must_use]
     pub fn locate(&self, running: u64) -> (&Generation, u64) {
         let all = self.earlier.iter().chain([&self.current]);
@@ -285,12 +285,12 @@ impl Lineage {
     }
 
     /// Returns whether the archive proves that the ancestors have run no operation of `object` from
-    /// the ordinal `from` on.
+    /// the [ordinal](smt_types::log::ordinal) `from` on.
     #[must_use]
     pub fn has_no_calls_from(&self, object: &Address, from: u64) -> bool {
         let span = Span { first: self.first_complete(Epoch(0)), last: self.current.offset };
         let newest = self.epochs_with(tag_of_calls(object), span, Order::Descending, 1);
-        // Without a listed call, the object's last one is before everything that the node has.
+        // If the index lists no call, the object's last call precedes all epochs that the node has.
         let Ok(Ok(decided)) = newest.map(|it| self.read(it.first().copied().unwrap_or(span.first)))
         else {
             return false;

@@ -1,4 +1,4 @@
-//! Reads the shard's past epochs in one network. [`lineage`](crate::lineage) joins those of a
+//! Reads the shard's past epochs in one network. [`lineage`](crate::lineage) joins the epochs of a
 //! restarted network and its ancestors. Recent epochs are in the RocksDB store, and older epochs
 //! are in the archive's [segments](segment::Segment).
 
@@ -47,7 +47,7 @@ pub fn last_archived(reader: &dyn Reader) -> Option<Epoch> {
 }
 
 /// Where a peer's download of a segment continues: the epochs that are left, and the offset in the
-/// frame of the first one.
+/// first epoch's [`Frame`].
 pub type Continuation = (Span, u64);
 
 /// Reads past epochs from the store and from the archive. All methods block.
@@ -186,7 +186,8 @@ impl Past {
         archived.map_or(stored_from, |first| Epoch(if first > 1 { first } else { 0 }))
     }
 
-    /// Returns the newest epoch whose header the store has, or an ancestor's last epoch.
+    /// Returns the newest epoch whose header the store has. If this network has been restarted,
+    /// returns its last epoch.
     pub fn newest(&self) -> u64 {
         if let Some(last) = self.trust.last {
             return last.epoch.0;
@@ -247,8 +248,9 @@ impl Past {
         }
     }
 
-    /// Builds the preface of a segment for `span`, which must lie within one volume. Each header
-    /// comes from an archive file if possible, and otherwise from the store.
+    /// Builds the [`Preface`] of a segment for `span`, which must lie within one
+    /// [volume](VOLUME_EPOCHS). Each header comes from an archive file if possible, and otherwise
+    /// from the store.
     pub(crate) fn preface(&self, span: Span) -> Result<Preface, ArchiveError> {
         let files = self.in_files();
         let part = |first: u64| {

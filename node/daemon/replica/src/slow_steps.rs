@@ -1,5 +1,5 @@
-//! Times each pass through the core thread's loop, and logs what a slow one has waited for.
-//! Payments wait for as long as it lasts, so the log explains the outliers of their latency.
+//! Times each pass through the core thread's loop, and logs what a slow pass has waited for.
+//! Payments wait for as long as a pass lasts, so the log explains the outliers of their latency.
 
 use smt_base::process::thread_cpu_time;
 use smt_types::message::NodeId;
@@ -18,7 +18,8 @@ pub(crate) enum Phase {
     /// The store writes the results, after any commit of another thread.
     Commit,
     Sending,
-    /// The index thread takes its rows, which blocks while its queue is full.
+    /// The core passes its writes to the index thread, and blocks while that thread's queue is
+    /// full.
     Index,
     Queries,
 }
@@ -54,7 +55,7 @@ impl Stopwatch {
         }
     }
 
-    /// Names what has taken most of the step, in which the thread has computed for `cpu`.
+    /// Names what has taken most of the pass. `cpu` is the CPU time that the thread has used in it.
     fn waited_for(&self, cpu: Duration) -> &'static str {
         match self.longest.0 {
             _ if cpu.saturating_mul(2) >= self.took => "its own work",

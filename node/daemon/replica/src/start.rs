@@ -514,8 +514,7 @@ pub async fn start(
     gauges.beat(from.clock.now(), &replica);
     let (objects, live_objects) =
         tokio::sync::watch::channel(replica.ledger().live_objects().clone());
-    // Start the queues that verify clients' payments and operations. `hold_max` is the capacity of
-    // the mempool.
+    // `hold_max` is the capacity of the mempool.
     let payments =
         Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
             .map_err(|source| StartError::Thread { node, source })?;

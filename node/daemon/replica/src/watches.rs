@@ -263,7 +263,6 @@ impl Ticket {
 }
 
 impl Drop for Ticket {
-    /// Removes the call if the ticket is unused, so that `Watch::wait` returns `None`.
     fn drop(&mut self) {
         if let Some(watches) = &self.watches {
             watches.with_table(|table| table.calls.remove(&self.number));

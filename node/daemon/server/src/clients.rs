@@ -88,8 +88,8 @@ impl Clients {
         Arc::new(Clients { memory, budgets, charged: Stopwatch::default() })
     }
 
-    /// The client's memory is charged to `connection` and, unless `is_free` is set, also to its
-    /// address.
+    /// Creates a client whose memory is charged to `connection` and, unless `is_free` is set, also
+    /// to its address.
     pub(crate) fn client(
         self: &Arc<Self>,
         ip: IpAddr,

@@ -2,7 +2,7 @@
 //!
 //! Each shard has two *feeds* of changes:
 //!
-//! - The keys of the objects' state that each log entry changes. The change log holds these keys
+//! - The keys of the objects' state that each log entry changes. The [`ChangeLog`] holds these keys
 //!   for recent entries.
 //! - The shard's [`Activity`]: two counters, of which one changes when a payment makes progress,
 //!   and the other when a snapshot header is certified.
@@ -183,8 +183,9 @@ impl Feeds {
 
 /// Combines answers to a long poll for changed keys, of which more than half are honest.
 ///
-/// The result ends at the median of their ends, which lies between two honest ones. Its keys come
-/// from the majority that reaches furthest. That includes an honest answer, so no key is missing.
+/// The result ends at the median of the answers' log positions, which lies between two honest
+/// positions. Its keys come from the majority that reaches furthest. That majority includes an
+/// honest answer, so no key is missing.
 fn combine(mut answers: Vec<Changes>) -> Changes {
     answers.sort_by_key(|answer| answer.end);
     let furthest = answers.split_off(answers.len() / 2);

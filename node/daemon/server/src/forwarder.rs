@@ -115,12 +115,13 @@ impl Request {
         self.recipients.load(Ordering::Relaxed)
     }
 
-    /// Classifies an answer to this call that the client will get, which decides where later calls
-    /// go.
+    /// Classifies the answer that the client will get. Its kind decides which replica later calls
+    /// go to first.
     fn classify(&self, answer: &Answer) -> AnswerKind {
         let is_verified =
             || methods::find(self.method).is_some_and(|spec| spec.is_verified_by_client);
-        // Test for success, because a Byzantine replica could disguise an error with white space.
+        // Test for success and not for an error, because a Byzantine replica could disguise an
+        // error with white space.
         match (answer.outcome.starts_with(br#"{"Ok""#), self.is_query) {
             (true, true) if !is_verified() => AnswerKind::Believed,
             (true, _) => AnswerKind::Doubtful,
@@ -293,7 +294,7 @@ impl Forwarder {
     ) -> Result<QuorumRead<T>, RpcError> {
         let mut read = QuorumRead::new(enough, self.committee(shard)?.1, self.liars(shard));
         let accept = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
-        // No single replica decides this read, so a repeated one need not begin elsewhere.
+        // No single replica decides this read, so a retry need not begin at another replica.
         if let Err(unanswered) = self.ask_in_turn(shard, request, None, accept).await {
             read.add(Err(unanswered));
         }
@@ -366,7 +367,8 @@ impl Forwarder {
     }
 
     /// Calls `ask` for shard after shard until a call succeeds, or else returns the errors of all
-    /// shards. The order is `likely`, this node's district, then distant shards.
+    /// shards. The order is `likely`, this node's [district](smt_consensus::topology::district),
+    /// then distant shards.
     pub(crate) async fn search<'a, T>(
         &self,
         likely: Option<ShardAddress>,
@@ -436,7 +438,8 @@ impl Forwarder {
             Hedged::new(attempts, self.hedge_delay().saturating_add(request.expected), one_honest);
         let (mut outdated, mut errors, mut is_quickest) = (Vec::new(), Vec::new(), true);
         while let Some((replica, sent, took)) = attempts.next().await {
-            // A quick answer shows that a replica which was asked earlier has no reason to be late.
+            // This replica has answered quickly, so the one that was asked earlier and is still
+            // silent counts as slow.
             if let Some(overtaken) = pending.first().filter(|earliest| **earliest != replica)
                 && sent.is_ok()
                 && took < self.hedge_delay()
@@ -509,7 +512,7 @@ impl Forwarder {
     fn tunnel(&self, peer: PeerId) -> Arc<Tunnel> {
         let mut tunnels = lock(&self.tunnels);
         if !tunnels.contains_key(&peer) {
-            // Only a connected peer has a wire version.
+            // Drop the tunnels of disconnected peers, which have no wire version.
             tunnels.retain(|peer, _| self.node.handle.swarm().version(peer).is_some());
         }
         tunnels
@@ -535,7 +538,7 @@ impl Forwarder {
     }
 
     /// Returns how many replicas of `shard` may be Byzantine while it stays safe. A permanent error
-    /// has no proof, so more than these must report it.
+    /// has no proof, so it is believed only if more replicas than that report it.
     fn liars(&self, shard: ShardAddress) -> usize {
         self.node.view.network.committee(shard).map_or(0, |committee| committee.liars_max())
     }

@@ -58,9 +58,10 @@ impl Behind {
     }
 }
 
-/// Returns whether the node executes its shard's current cuts, so that lag cannot explain an
-/// unmatched channel. Unlike [`Behind::judge`], this uses neither certified headers nor the peers'
-/// clocks, because the seats that forge credits control both. `now_us` is the node's own time.
+/// Returns whether the node executes its shard's current cuts. If so, its own lag cannot explain
+/// why another shard has consumed credits that it has not sent. Unlike [`Behind::judge`], this uses
+/// neither certified headers nor the peers' clocks, because seats that forge such credits control
+/// both. `now_us` is the node's own time.
 pub(crate) fn has_current_cuts(pulse: &Pulse, now_us: u64, epoch_us: u64) -> bool {
     let age_us = pulse.since_cut_us.unwrap_or(u64::MAX).max(now_us.saturating_sub(pulse.cut_us));
     age_us <= epoch_us.saturating_add(CUT_AGE_SECONDS.saturating_mul(1_000_000))

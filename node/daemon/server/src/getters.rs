@@ -35,8 +35,8 @@ pub(crate) enum LineId {
     /// Searches for an object's operations or scheduled calls. They are kept apart from the
     /// object's getters, because a search is slow: it reads the operations of all objects.
     Scans(Address),
-    /// Look-ups by ordinal. They share one line, because the object is known only after a whole
-    /// entry of the log has been read.
+    /// Look-ups of operations by [ordinal](smt_types::log::ordinal). They share one line, because
+    /// the object is known only after a whole entry of the log has been read.
     Ordinals,
     /// Replays. They share one line, because a replay also runs the preceding calls of all other
     /// objects.
@@ -49,7 +49,8 @@ pub(crate) enum LineId {
     /// other queries of the archive.
     Epochs,
     /// The trials of one client: the simulations that it requests, and the trial runs of operations
-    /// that it submits as a guest. All clients of a forwarding node share one such line.
+    /// that it submits as a [guest](smt_types::gas::Role::Guest). All clients of a forwarding node
+    /// share one such line.
     Trials(Party),
 }
 
@@ -192,7 +193,6 @@ pub(crate) async fn run<T: Send + 'static>(
             return Duration::ZERO;
         }
         let began = Instant::now();
-        // `check` refuses the work if the client has exceeded its rate limit while it waited.
         drop(
             reply.send(payer.check().map(|()| payer.run(|| catch_unwind(AssertUnwindSafe(work))))),
         );

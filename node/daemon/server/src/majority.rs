@@ -18,12 +18,12 @@ pub(crate) fn median<T, K: Ord>(mut replies: Vec<T>, key: impl Fn(&T) -> K) -> R
     replies.into_iter().nth(middle).ok_or_else(missing)
 }
 
-/// Chooses among the results of a getter, each from the state at some `ordinal`. Honest ordinals
-/// are at least `after`. Returns the result that most replies share, from a state that an honest
-/// replica has reached.
+/// Chooses among the results of a getter, each from the state at some
+/// [ordinal](smt_types::log::ordinal). Honest ordinals are at least `after`. Returns the result
+/// that most replies share, from a state that an honest replica has reached.
 ///
 /// Also returns whether the result is confirmed: an honest replica has it in that state or a later
-/// one. If it is not, the caller must ask again even if it learns of no change.
+/// one. Otherwise the caller must ask again, even if it learns of no change.
 pub(crate) fn choose<T>(
     mut replies: Vec<T>,
     after: u64,
@@ -46,8 +46,8 @@ pub(crate) fn choose<T>(
     Some((replies.swap_remove(index), is_confirmed))
 }
 
-/// Returns what all honest replicas report alike about an operation. One may not know the epoch
-/// yet, and the texts of logs and errors may differ between releases.
+/// Returns what all honest replicas report alike about an operation. A replica may not know the
+/// epoch yet, and the texts of logs and errors may differ between releases.
 fn agreed_part(operation: &OperationRecord) -> (OperationRecord, bool) {
     let record = OperationRecord { epoch: None, log: None, error: None, ..operation.clone() };
     (record, operation.error.is_some())

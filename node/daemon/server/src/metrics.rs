@@ -64,7 +64,8 @@ pub struct CoreSample {
     pub approvals: Vec<(String, usize)>,
     /// Each adjacent shard with a channel, and the number of credits that it has not acknowledged.
     pub outboxes: Vec<(String, u64)>,
-    /// Each adjacent shard, and the seconds since our partner there has last sent its cursor.
+    /// Each adjacent shard, and the seconds since our [partner](smt_consensus::topology) there last
+    /// reported which credits it has consumed.
     pub partner_silences: Vec<(String, f64)>,
 }
 

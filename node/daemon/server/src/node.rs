@@ -196,7 +196,8 @@ impl Node {
         self.handle.lineage.current().offset.saturating_add(epoch.0)
     }
 
-    /// Returns the error for data that may be older than the running number `first`.
+    /// Returns the error `pruned` for data that may be from before the epoch with the running
+    /// number `first`.
     pub(crate) fn pruned_before(&self, what: &str, first: u64) -> RpcError {
         match first.saturating_sub(self.running(Epoch(0))) {
             0 | 1 => {
@@ -264,8 +265,8 @@ impl Node {
             .map_or(Ok(()), |_| Err(RpcError::new(ErrorKind::SlotVoid, text)))
     }
 
-    /// The error for a payment that was not found is `pruned` if this node lacks old epochs,
-    /// because the payment could be in one of them.
+    /// Returns the error for a payment that was not found. It is `pruned` if this node lacks old
+    /// epochs, which could contain the payment.
     pub(crate) fn unknown(&self, id: &PaymentId) -> RpcError {
         let text = format!("this node does not know payment {id}");
         match self.handle.lineage.first_complete(self.first_in_store()) {

@@ -70,7 +70,7 @@ pub(crate) struct Objects {
     admission: Admission,
     pub(crate) cache: Arc<Cache>,
     replay_lock: tokio::sync::Mutex<()>,
-    /// The time from which the rate limit in `confirm_refusal` allows a full burst again.
+    /// When the rate limit in `confirm_refusal` will allow a full burst again.
     burst_refilled_at: Mutex<Instant>,
 }
 
@@ -232,6 +232,7 @@ impl Objects {
         })
     }
 
+    /// Returns a page of an object's operations: forwards from `from`, or backwards from `before`.
     pub(crate) async fn get_operations(
         &self,
         params: schema::OperationsQuery,
@@ -277,8 +278,8 @@ impl Objects {
         })
     }
 
-    /// Moves an ordinal from before a restart to the beginning of this network's log, if the object
-    /// has no operation in between.
+    /// Returns the [`ordinal`] from which to read. If `from` is before a restart and the object has
+    /// no operation in between, that is the beginning of this network's log.
     async fn past_restart(&self, object: Address, from: u64) -> Result<u64, RpcError> {
         let start = self.node.view.genesis.start_of(self.node.id().shard);
         let first = start.map_or(0, |start| ordinal(start.position.saturating_add(1), 0));
@@ -672,7 +673,7 @@ impl Objects {
     }
 
     async fn confirm(&self) -> Result<(), RpcError> {
-        // The next network may have changed the object since.
+        // If this shard has ended for a restart, the new network may have changed the object since.
         self.node.check_not_ended()?;
         let late = |_| {
             RpcError::new(

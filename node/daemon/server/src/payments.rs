@@ -122,8 +122,8 @@ impl Payments {
         join_all(parts).await.into_iter().flatten().collect()
     }
 
-    /// Offers the payments whose request ids one replica has found too old to the other replicas of
-    /// their shards, because those may remember more.
+    /// Resubmits the payments whose request ids one replica has refused as too old. The shard's
+    /// other replicas may remember older ids.
     async fn retry_too_old(&self, payments: &[HexBytes], outcomes: &mut [Outcome], wait: WaitFor) {
         let is_too_old = |outcome: &Outcome| {
             outcome.as_ref().is_err_and(|error| error.kind == ErrorKind::TooOld)

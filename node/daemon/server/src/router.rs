@@ -172,7 +172,7 @@ impl Router {
         }
     }
 
-    /// Answers a method that proves something about the cut of a payment.
+    /// Answers a method that needs the cut that contains a given payment.
     async fn answer_from_cut<M: Local<Params = schema::ById>>(
         &self,
         params: schema::ById,
@@ -208,8 +208,8 @@ impl Router {
         }
     }
 
-    /// A follower normally forwards `smt_getReceipt`, because it has no votes from which to build a
-    /// receipt. But it answers itself if its archive may have the payment.
+    /// Routes `smt_getReceipt`. A follower normally forwards it, because it has no votes from which
+    /// to build a receipt. But it answers itself if its archive may have the payment.
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let shard = params.id.shard(self).await?;
         let can_answer = if self.node.handle.lineage.may_have(&PaymentId::from(params.id).0) {
@@ -232,7 +232,7 @@ impl Router {
     }
 
     /// Routes `smt_getEpochs`. If the epochs have been pruned in another shard, it looks for a
-    /// replica with an archive. For its own shard, a node gives nobody's word but its own.
+    /// replica with an archive. For its own shard, a node serves only its own data.
     async fn get_epochs(&self, params: schema::EpochsQuery) -> Result<schema::EpochRows, RpcError> {
         let shard = epochs::shard_of(&self.node, &params)?;
         if self.node.is_in(shard) {
@@ -258,8 +258,8 @@ impl Router {
         Ok(schema::SubmittedAll { outcomes: outcomes.into_iter().map(Into::into).collect() })
     }
 
-    /// Submits a payment. One that was made before a restart gets the answer of any repeated
-    /// payment.
+    /// Submits a payment. If it was already paid before a restart of the network, the reply is its
+    /// old receipt.
     async fn submit_transaction(
         &self,
         params: schema::SubmitTransaction,
@@ -351,7 +351,8 @@ impl Router {
         Ok(reply)
     }
 
-    /// Remembers the shards of the listed payments, because the client may look them up next.
+    /// Routes `smt_getAccountHistory`, and remembers the shards of the listed payments, because the
+    /// client may look them up next.
     async fn get_account_history(
         &self,
         params: schema::AccountHistory,
@@ -371,7 +372,8 @@ impl Router {
             self.forwarder.ask_for_longest_past(shard, &request, missed).await?
         };
         for entry in &history.entries {
-            // A payment is found in its payer's shard, so an incoming one in the counterparty's.
+            // A payment is looked up in its payer's shard. For an incoming payment, the payer is
+            // the counterparty.
             let payer = self
                 .node
                 .home(&entry.counterparty)
@@ -403,7 +405,7 @@ impl Router {
     }
 
     /// Routes `smt_getActivity`. If the request names no shard, it merges the answers of all shards
-    /// in this node's district.
+    /// in this node's [district](smt_consensus::topology::district).
     async fn get_activity(
         &self,
         params: schema::ActivityQuery,
@@ -427,7 +429,8 @@ impl Router {
         }
     }
 
-    /// Asks the shard that the query names for an operation, or else all shards that may have it.
+    /// Looks an operation up in the shard that the query names, or else in all shards that may have
+    /// it.
     async fn find_operation(
         &self,
         params: schema::OperationQuery,
@@ -467,7 +470,8 @@ impl Router {
         self.objects.get_operation(params).await
     }
 
-    /// On a closed network, the lookup of the call admits only the caller and the object's owner.
+    /// Finds a call and traces it. On a closed network, only its caller and the object's owner can
+    /// find it.
     async fn get_trace(&self, params: schema::TraceQuery) -> Result<schema::Trace, RpcError> {
         let shard = self.node.home(&params.object)?;
         // The call may have destroyed its object, so ask only for the shard.

@@ -79,7 +79,7 @@ impl Status {
         })
     }
 
-    /// The request's object is used only to route the call to its shard.
+    /// Returns this shard's time. The request's object only routes the call here.
     pub(crate) async fn get_time(
         &self,
         _: schema::ObjectQuery,
@@ -119,7 +119,8 @@ impl Status {
         }
     }
 
-    /// Does not wait for the core thread, but reads only values that are already published.
+    /// Collects the facts for the node's health from published values, without waiting for the core
+    /// thread.
     pub(crate) fn health_inputs(&self) -> HealthInputs {
         let follows = self.node.id().is_follower();
         HealthInputs {

@@ -41,7 +41,8 @@ use tokio::time::{Instant, sleep_until};
 /// The shortest time between two lookups of a payment or an account, and the pause before a retry.
 const LOOKUP_PAUSE: Duration = Duration::from_millis(100);
 
-/// The longest time for which one replica is believed that an account has not changed.
+/// The longest time for which a subscription trusts a single replica's claim that an account is
+/// unchanged.
 const CONFIRM_INTERVAL: Duration = Duration::from_secs(3);
 
 const SCAN_PAUSE: Duration = Duration::from_millis(20);
@@ -384,7 +385,7 @@ impl Subscriptions {
         }
     }
 
-    /// Sends each operation of an object in order, from the ordinal `next` on.
+    /// Sends each operation of an object in order, from the [`ordinal`] `next` on.
     async fn follow_object(
         &self,
         object: AddressText,

@@ -189,7 +189,8 @@ fn to_json(value: Cbor) -> Value {
 /// The saved progress of an export, which is kept beside the unfinished file.
 #[derive(Default, Serialize, Deserialize)]
 struct Bookmark {
-    /// The command's arguments, and each folder's first epoch. A run with others starts anew.
+    /// The command's arguments, and each folder's first epoch. If they differ in the next run, it
+    /// starts over.
     job: String,
     /// The number of bytes at the start of the unfinished file that are known to be complete. A
     /// resumed run truncates the file to this length.
@@ -329,7 +330,8 @@ impl Export {
             missing.join(", ")
         );
         let spans = self.dates.spans(&all, self.table == Table::Postings)?;
-        // Before a split, the folder of a single shard has the accounts of its siblings too.
+        // A folder from before the shard was split has its siblings' accounts too, so filter the
+        // rows.
         let within = if let [only] = newest { only.trust().shard() } else { ShardAddress::ROOT };
         let writing = || {
             format!(
@@ -388,7 +390,7 @@ impl Export {
             output.save_progress(number, decided.cut.epoch())?;
             progress.reach(decided.cut.epoch());
         }
-        // An archive trails its shard, so say where the table ends.
+        // An archive lags behind its shard, so say where the table ends.
         drop(progress);
         say(&format!("{folder}: epochs {} to {}", span.first, span.last));
         Ok(())

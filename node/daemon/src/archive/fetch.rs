@@ -166,7 +166,7 @@ impl Fetch {
         let wanted = Span { last: listing.extent().last, ..own.extent() };
         let progress = Progress::new("copying", folder, wanted.last);
         let should_continue = |epoch| progress.reach(epoch);
-        // Copy a volume even if we have all its epochs in shorter segments.
+        // Copy a whole volume's file even if we have all its epochs in shorter segments.
         let is_lacking = |span: &Span| {
             !span.without(if span.is_volume() { &volumes } else { &epochs }).is_empty()
         };

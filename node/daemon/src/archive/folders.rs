@@ -83,15 +83,16 @@ pub(crate) fn folders_of(
     own.dedup();
     let open = |shard| {
         let folder = network.folder(dir, shard)?;
-        // The newest segment has the shard's committees. The code that needs it reports an error.
+        // Open the newest segment to learn the shard's committees. Ignore an error, because the
+        // code that needs the segment reports it.
         drop(folder.segment_of(folder.listing().extent().last));
         Ok(folder)
     };
     own.into_iter().map(open).collect()
 }
 
-/// The folders that contain some shards, for each network from the newest back to the founding. A
-/// network has none if the archive lacks its genesis.
+/// The folders that contain some shards, for each network from the newest back through all
+/// restarts. A network has none if the archive lacks its genesis.
 pub type Generations = Vec<Vec<Folder>>;
 
 /// Opens the folders that contain `shards`, in `newest` and in all its ancestors.
@@ -197,9 +198,9 @@ pub struct Dates {
 
 impl Dates {
     /// Returns each folder's epochs whose cuts lie in the range of dates, oldest network first.
-    /// Fails unless the folders cover the whole range without a gap. Without `--from`, it goes back
-    /// into an earlier network as far as there is no gap, but with `needs_balances` only into a
-    /// whole one.
+    /// Fails unless the folders cover the whole range without a gap. Without `--from`, the range
+    /// extends into earlier networks until there is a gap. With `needs_balances`, each earlier
+    /// network must also have its opening balances and all later epochs.
     pub fn spans<'a>(
         &self,
         all: &'a Generations,
@@ -239,7 +240,7 @@ impl Dates {
         Ok(spans)
     }
 
-    /// Returns whether the range overlaps the time between the restarts around a folder.
+    /// Returns whether the range overlaps the time during which a folder's network ran.
     fn touches(&self, folder: &Folder) -> bool {
         let end = folder.trust().last.zip(self.from);
         end.is_none_or(|(last, from)| from.begins_us <= last.time_us)
@@ -280,7 +281,7 @@ impl Dates {
 }
 
 /// Returns the epoch with which a folder's part begins if no date is given. In an earlier network,
-/// that is the one after its last gap.
+/// that is the first epoch after the folder's last gap.
 fn default_first(folder: &Folder) -> u64 {
     let after_gap =
         folder.trust().last.and(folder.listing().epochs().last().map(|run| *run.start()));
@@ -379,7 +380,6 @@ impl Progress {
     /// Records that the work has reached `epoch`. Always returns `true` (continue), so that it can
     /// serve as a [`ShouldContinue`](smt_archive::folder::ShouldContinue) callback.
     pub fn reach(&self, epoch: u64) -> bool {
-        // On a terminal, overwrite one line every second. In a log, add a line every five seconds.
         let (pause, show): (u64, fn(&str)) =
             if self.is_terminal { (1, output::overwrite) } else { (5, say) };
         if self.shown.get().elapsed() >= Duration::from_secs(pause) {

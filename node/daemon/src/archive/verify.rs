@@ -29,8 +29,9 @@ pub struct Verify {
 }
 
 /// The progress of an earlier run that found no problem. For each shard, it holds the last verified
-/// epoch and a hash of the [file metadata](file_fingerprint) of all volumes up to that epoch. The
-/// hash reveals whether any of those files has changed since.
+/// epoch and a hash of the [file metadata](file_fingerprint) of all
+/// [volumes](smt_archive::span::VOLUME_EPOCHS) up to that epoch. The hash reveals whether any of
+/// those files has changed since.
 ///
 /// The bookmark is kept in the user's cache, because a file in the archive could be forged.
 type Bookmark = BTreeMap<String, (u64, String)>;

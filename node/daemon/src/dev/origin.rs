@@ -72,7 +72,8 @@ pub fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<G
     Ok(genesis)
 }
 
-/// Returns the genesis of the copy in `state`, and what its shards start from.
+/// Returns the genesis with which the network in `state` continues `cut`, and its shards' start
+/// states.
 fn copy(state: &StateDir, cut: &LastCut) -> anyhow::Result<(Genesis, Start)> {
     Ok(cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..state.shape().genesis() })?)
 }

@@ -34,8 +34,7 @@ pub enum Proofs {
 
 impl Proofs {
     /// Starts a prover for the endpoint at `url` if proofs are enabled and the circuits are
-    /// available. Unless it has to wait for circuits, it also records for `smt_getProofStatus` that
-    /// a prover runs, or why none does.
+    /// available.
     pub fn start(network: &DevNetwork, settings: &DevSettings, url: &str) -> Proofs {
         let provable = if settings.prove {
             child::provable(network.genesis(), settings.circuits.as_deref())

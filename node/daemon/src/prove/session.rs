@@ -185,7 +185,6 @@ impl Session<'_> {
         let (started, mut left) = (Instant::now(), self.options.count.unwrap_or(u64::MAX));
         loop {
             match self.worker.next(&self.source, started.elapsed()) {
-                // The worker repeats this action until the nodes have the proof.
                 Ok(Action::Submit(proof)) => match self.source.submit(&proof) {
                     Ok(true) => {}
                     // The proof was not new to the node.
@@ -197,11 +196,9 @@ impl Session<'_> {
                 },
                 Ok(_) if left == 0 => return Ok(()),
                 Ok(Action::Prove(job)) => left = left.saturating_sub(self.prove(*job)?.into()),
-                // Another prover still has time to prove this triangle.
                 Ok(Action::Wait(triangle)) => {
                     self.pause(WAITING, format!("waiting for the proof of triangle {triangle}"))
                 }
-                // The newest round is finished.
                 Ok(Action::Rest) => std::thread::sleep(PAUSE),
                 Err(error) => self.pause(WAITING, error.to_string()),
             }
@@ -260,8 +257,6 @@ impl Session<'_> {
         let (circuit, keys) = (self.source.key.circuit(triangle), self.source.key.keys.clone());
         let prover = self.open(circuit)?;
         let mut usage = Usage::start();
-        // Verify the job's signatures and proofs, and compute the circuit's inputs. This fails if a
-        // node has served false data.
         let statement = match job.statement(&keys) {
             Ok(statement) => statement,
             Err(error) => {

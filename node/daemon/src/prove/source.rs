@@ -238,8 +238,7 @@ impl smt_proofs::Source for Source {
     }
 
     /// Fetches and verifies the latest proof of `triangle` up to `round` or, if there is none, the
-    /// earliest later proof. Returns `None` if the triangle has no proof yet. Fails with
-    /// `WorkError::Silent` if no node of the triangle answers.
+    /// earliest later proof.
     fn proof(&self, triangle: ShardAddress, round: u64) -> Result<Option<RoundProof>, WorkError> {
         let query = TriangleProofQuery { triangle: triangle.into(), round: Some(Decimal(round)) };
         let wire = match self.call::<methods::GetTriangleProof>(&query, &[]) {
@@ -270,7 +269,6 @@ impl smt_proofs::Source for Source {
     }
 
     /// Fetches the header that `shard` has in the global cut of `round`, without verifying it.
-    /// Returns `None` if no replica serves that header.
     fn header(
         &self,
         shard: ShardAddress,
@@ -307,7 +305,7 @@ impl smt_proofs::Source for Source {
     }
 
     /// Fetches the components from which a shard's state root in `epoch` is hashed, such as the
-    /// roots of its accounts and objects. Returns `None` if they are unavailable or malformed.
+    /// roots of its accounts and objects.
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError> {
         let query = StatePartsQuery { shard: shard.into(), epoch: Decimal(epoch.0) };
         let parts = match self.call::<methods::GetStateParts>(&query, &[]) {

@@ -307,7 +307,7 @@ fn network_view(
 /// `smt-node init --first-start` has permitted a new store, so that the permission cannot be used
 /// again after a store is lost.
 async fn open_store(replica: StartReplica, state: &Path) -> anyhow::Result<Opened> {
-    // A store has two write buffers of a quarter each, so they fill at most half of the cache.
+    // A store's two write buffers each take a quarter of the cache, so together at most half.
     let context = StoreContext::new(replica.caches.store, replica.caches.store);
     let opened = tokio::task::spawn_blocking(move || start::open(replica, &context))
         .await?
@@ -470,8 +470,8 @@ fn announcer(
 }
 
 /// Returns the replicas that a follower connects to: all replicas of its own shard, and half of the
-/// replicas of each other shard in its district. The follower's peer id selects the half, so that
-/// followers spread over the replicas.
+/// replicas of each other shard in its [`district`]. The follower's peer id selects the half, so
+/// that followers spread over the replicas.
 fn follower_partners(node: NodeId, network: &Network, peer: PeerId) -> Vec<NodeId> {
     let offset = peer.to_bytes().last().copied().unwrap_or_default();
     let chosen_seats = |shard| {

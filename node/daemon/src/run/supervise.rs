@@ -31,8 +31,7 @@ pub fn run_observed(settings: &RunSettings, observe: Observer<'_>) -> anyhow::Re
     ended
 }
 
-/// Starts the node and supervises it. The node is restarted within this process if its role changes
-/// or the system clock is set back.
+/// Starts the node and supervises it.
 async fn serve(
     settings: &RunSettings,
     started: Instant,

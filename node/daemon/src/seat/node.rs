@@ -75,7 +75,8 @@ impl OwnNode {
         Ok(self.client.call::<CopyStore>(&Empty {})?.archive.map(PathBuf::from))
     }
 
-    /// Describes what the end `name` is waiting for. Returns `None` once the shard has ended.
+    /// Describes what the shard is waiting for before it ends for the planned restart `name`.
+    /// Returns `None` once the shard has ended.
     pub fn progress_to_end(&self, name: Name) -> anyhow::Result<Option<String>> {
         let shard = self.wait(|_| true)?;
         ensure!(

@@ -7,8 +7,7 @@
 //! 3. *tables*: reads each row once, which makes RocksDB verify its checksums.
 //! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest
 //!    snapshot header.
-//! 5. *seats*: verifies that each shard's hand-overs form a chain from its genesis committee. This
-//!    step is skipped if there are no hand-overs.
+//! 5. *seats*: verifies that each shard's hand-overs form a chain from its genesis committee.
 //! 6. *headers*: verifies that each header links to its predecessor, back to genesis or to the
 //!    store's first epoch, and that a quorum has signed the newest certified header. One signature
 //!    check thus covers all headers.
@@ -298,7 +297,6 @@ fn check_headers(
     let (mut header, mut certified) = (newest, None);
     while header.epoch > Epoch(0) {
         let epoch = header.epoch;
-        // Verify only the newest certificate. The hash chain covers the older headers.
         if certified.is_none()
             && let Some(found) = stored::header(disk, node.shard, epoch)
         {

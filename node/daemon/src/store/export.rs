@@ -20,7 +20,8 @@ use std::sync::Arc;
 const CACHE_BYTES: usize = 64 << 20;
 
 /// Exports the store in `state` into the directory `out`, marks a replica's store as exported, and
-/// adds the store's history to `archive`. `credit_bytes` limits the credits between shards.
+/// adds the store's history to `archive`. Each channel keeps its undelivered credits and about
+/// `credit_bytes` of delivered ones.
 pub fn export(
     state: &Path,
     old: &ArchivedNetwork,

@@ -84,7 +84,7 @@ fn read_node_files(
 }
 
 impl Export {
-    /// Does the work, and returns a line that tells the result.
+    /// Writes the snapshot, and returns a summary line.
     pub fn run(&self) -> anyhow::Result<String> {
         ensure!(
             fs::symlink_metadata(&self.file).is_err(),
@@ -265,7 +265,6 @@ fn export_from_store(
         .filter(|hand_over| hand_over.header.epoch <= epoch);
     let succession = Succession::restore(committee, hand_overs);
     let mut output = Writer::begin(part, succession.hand_overs(), &manifest)?;
-    // Write the state's tries chunk by chunk.
     let mut coverage = Coverage::new(manifest);
     while let Some((tree, path)) = coverage.first_missing() {
         let chunk = ledger.held_chunk(tree, &path).context("a held cut lacks a chunk")?;
@@ -300,7 +299,7 @@ fn export_from_store(
 }
 
 impl Import {
-    /// Does the work, and returns a line that tells the result.
+    /// Creates the store, and returns a summary line.
     pub fn run(&self) -> anyhow::Result<String> {
         let state = &self.state;
         ensure!(
@@ -320,7 +319,8 @@ impl Import {
         );
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         Store::create(state, &context, &start::identity(genesis_hash, node), |store| {
-            // Write the accounts, objects and parcels. The callback never cancels that work.
+            // Write the accounts, objects and unconsumed credits. The callback never cancels that
+            // work.
             snapshot.store_bulk(&store, &|| true)?;
             let mut disk = Disk::new(store);
             // One last commit activates that state, and adds its header, decision, outboxes and

@@ -49,7 +49,8 @@ impl OldStore {
         Ok((OldStore { network, node, epoch, store, state, archive }, export))
     }
 
-    /// Returns the plan for which the shard has ended, as the cut before its last has announced it.
+    /// Returns the digest of the restart plan for which the shard has ended. The second-to-last cut
+    /// announced it.
     pub fn plan(&self) -> Option<Digest> {
         let before = Epoch(self.epoch.0.checked_sub(1)?);
         match stored::decision(&Disk::new(self.store.clone()), before)?.value.announced? {
@@ -146,8 +147,9 @@ pub fn seats_of(book: &AddressBook, operator: &str) -> Vec<Seat> {
     own.map(|(node, assignment)| Seat { node: *node, keys: assignment.keys.clone() }).collect()
 }
 
-/// Returns the store from which `seat`, one of the operator's `own`, continues. It is one of the
-/// old shard that has contained the seat's. Several seats of one shard each take their own.
+/// Returns the old store from which `seat` continues. `own` lists all the operator's new seats. The
+/// store's shard must contain the seat's shard. If the operator has several seats in that shard,
+/// the replica index must match too.
 pub fn source_of<'a>(seat: &Seat, own: &[Seat], stores: &'a [OldStore]) -> Option<&'a OldStore> {
     let is_only = own.iter().filter(|other| other.node.shard == seat.node.shard).count() == 1;
     let fitting = stores.iter().filter(|old| is_only || old.node.replica == seat.node.replica);
@@ -158,8 +160,8 @@ pub fn source_of<'a>(seat: &Seat, own: &[Seat], stores: &'a [OldStore]) -> Optio
 /// it exists. `sibling` is a directory that was made from the same `source`.
 ///
 /// The directory is completed under a temporary name. A marker file in the shard's old state
-/// directories then records that the first start is granted, and only after that does it get its
-/// name.
+/// directories then records that the first start is granted, and only after that is the directory
+/// renamed to `dir`.
 pub fn prepare(
     (seat, hash): (&Seat, Digest),
     (source, stores): (&OldStore, &[OldStore]),

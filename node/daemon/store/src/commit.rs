@@ -38,7 +38,7 @@ pub struct WriteSet {
     /// The writes, encoded as in a RocksDB write batch (`db/write_batch.cc`). A put is the byte 1,
     /// the key and the value. A deletion is the byte 0 and the key. Keys and values are prefixed
     /// with their length as a varint. The first `BATCH_PREFIX` bytes are left free for the header
-    /// and the sync point, so that the writes need not be moved.
+    /// and the [`SyncPoint`], so that the writes need not be moved.
     records: Vec<u8>,
     count: usize,
     bytes: usize,
@@ -181,7 +181,7 @@ struct WriterState {
 }
 
 impl Writer {
-    /// `floor` is as in [`SyncPoint`], and `secret` is the store's.
+    /// Creates the writer for a store. `secret` and `floor` go into each commit's [`SyncPoint`].
     pub(super) fn new(secret: [u8; 16], floor: u64) -> Self {
         Self {
             state: Mutex::new(WriterState {
@@ -197,7 +197,7 @@ impl Writer {
     }
 
     /// Writes `set` atomically, and syncs the log if `durability` requires it. Returns `false` and
-    /// does nothing if `condition` is false once the earlier commits have ended.
+    /// does nothing if `condition` is false. It is evaluated once the earlier commits have ended.
     ///
     /// A failure is permanent, because the kernel may drop the data of a failed sync and still let
     /// the next sync succeed.

@@ -76,9 +76,9 @@ pub struct StoreContext {
 }
 
 impl StoreContext {
-    /// Creates the shared resources. `write_buffer_bytes` is the part of it that the unflushed
-    /// writes of all stores may use. When that part is used up, a store flushes before it writes
-    /// more.
+    /// Creates the shared resources. `write_buffer_bytes` is the part of `cache_bytes` that the
+    /// unflushed writes of all stores may use. When that part is used up, a store flushes before it
+    /// writes more.
     #[must_use]
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
         BACKGROUND.call_once(start_background_threads);

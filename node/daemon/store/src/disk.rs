@@ -33,7 +33,7 @@ impl Disk {
         &self.store
     }
 
-    /// Buffers the writes of a protocol step until the next commit. Reads see them at once.
+    /// Buffers the writes of a protocol step until the next commit.
     pub fn push(&mut self, writes: impl IntoIterator<Item = Write>) {
         for write in writes {
             self.pending.entry(write.column).or_default().insert(write.key, write.value);

@@ -292,6 +292,7 @@ struct Replay {
 }
 
 impl Replay {
+    /// Advances the simulated replay through the `findings` of one log file.
     fn file(&mut self, path: &Path, bytes: usize, findings: &[Finding]) {
         for (position, finding) in findings.iter().enumerate() {
             match finding {
@@ -302,14 +303,12 @@ impl Replay {
                     let in_later_file = self.damage.as_ref().is_some_and(|(at, _)| at != path);
                     let continues =
                         self.end.and_then(|end| end.checked_add(1)) == Some(record.start);
-                    // A later file that resumes exactly where the replay stopped shows that an
-                    // earlier recovery has dealt with the damage.
                     if in_later_file && position == 0 && continues {
                         self.damage = None;
                         self.behind = false;
                     }
                     // If this file starts after a gap that the table files do not fill, the
-                    // previous file was truncated. Record damage at the end of that file.
+                    // previous file was truncated.
                     let first_not_in_tables = self.tables.max(self.floor).saturating_add(1);
                     if position == 0
                         && self.damage.is_none()

@@ -84,8 +84,6 @@ function ProvenState({ address, awaitsSigned }: { address: string; awaitsSigned:
 export function AccountPage({ address, info: { level } }: { address: string; info: NodeInfo }) {
   const balances = useBalances(address);
   const currency = useCurrency();
-  // `error` is the error of the request for the live state, and `unverified` that for the signed
-  // one.
   const { live, error, signed, unverified, agree, isContradicted } = balances;
   const head = { title: "Account", subtitle: <Id of={address} full /> };
   if (!live)

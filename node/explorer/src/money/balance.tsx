@@ -33,7 +33,6 @@ export function useBalances(address: string) {
   const live: Pick<Account, keyof typeof EMPTY> | undefined = error?.is("unknown_account")
     ? EMPTY
     : reply;
-  // `useBalance` polls a proof of the account, and verifies it against a certified header.
   const { reply: signed, error: unverified } = useBalance(address);
   const comparison = useRef({
     /** The live and signed figures at the last comparison, joined into a string. */

@@ -1,4 +1,4 @@
-// Recognises the payments of 0 to oneself, with which a payer ends a request id.
+// Recognises the payments of 0 to oneself, with which a payer cancels or revokes a request id.
 
 /** The two kinds, each with its explanation for the user. */
 export const ENDINGS = {

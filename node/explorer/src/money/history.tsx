@@ -132,7 +132,7 @@ export function Payments({ address }: { address: string }) {
     { address, limit: 20, before },
     before ? undefined : 2000,
   );
-  // With `first_epoch`, the next page would fail with `pruned`.
+  // `first_epoch` means that the node has nothing older, so a next page would fail with `pruned`.
   const next = reply?.first_epoch ? undefined : reply?.next;
   // Fetch the interfaces of the objects that these payments call, to show the calls by name.
   const called = (reply?.entries ?? [])

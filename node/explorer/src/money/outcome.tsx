@@ -49,7 +49,6 @@ export function Outcome({
   payee: string;
   memo: string;
 }) {
-  // `useOutcome` fetches and verifies the receipt of the object's reply.
   const { reply, error } = useOutcome({ id, payer, payee });
   const description = useDescriptions([payee])(payee);
   const called = callOf(memo);

@@ -187,6 +187,7 @@ function Timing({ id }: { id: string }) {
 const saveReceipt = ({ id, receipt }: FinalPayment) =>
   download(`${id.slice(0, 16)}.receipt`, hexToBytes(receipt));
 
+/** Renders the card with the results of verifying the receipt and the recursive proof. */
 function Checks({
   receipt: { reply: receipt, error },
   proof,
@@ -256,7 +257,7 @@ export function PaymentPage({ id, showsChecks }: { id: string; showsChecks: bool
     : reported && { ...reportedTerms(reported), ...proven };
   const ending = terms && endingOf(terms);
   const head = { title: ending ?? "Payment", subtitle: <Id of={id} full /> };
-  // Nothing is known of the payment. Say so if the node has sent an invalid receipt (`isFalse`).
+  // Nothing is known of the payment. Warn if the node has sent an invalid receipt (`isFalse`).
   if (!terms)
     return (
       <Page {...head}>

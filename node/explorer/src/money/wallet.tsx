@@ -1,4 +1,4 @@
-// The explorer's page Wallet, which tells visitors where to find one. The explorer shows what
+// The explorer's Wallet page, which tells visitors where to get a wallet. The explorer shows what
 // strangers have written and may come from any node, so it keeps no user's key.
 import { preset } from "../net.js";
 import { type NodeInfo } from "../rpc.js";

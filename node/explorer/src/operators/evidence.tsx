@@ -82,8 +82,8 @@ const shardsText = (shards: string[]) =>
 
 /**
  * Renders which other shards report evidence, which report none, and which have not answered. The
- * node asks one replica of each shard in its district, so this also counts the shards beyond the
- * district, about which nothing is known.
+ * node asks one replica of each shard in its district (see `districtOf`), so this also counts the
+ * shards beyond the district, about which nothing is known.
  */
 function OtherShards({ activity: { reply, error }, info }: Props) {
   if (!reply || error)

@@ -25,8 +25,8 @@ interface Budgets {
 }
 
 /**
- * A change that needs the approval of a quorum of operators. It is one of three things: a new `key`
- * for the seat `replica`, new `rules`, new `budgets`, or the `end` for a restart's plan.
+ * A change that needs the approval of a quorum of operators. It is a new `key` for the seat
+ * `replica`, new `rules`, new `budgets`, or the `end` for a restart's plan.
  */
 interface Change {
   replica?: number;

@@ -88,7 +88,9 @@ export interface ProofStatus {
   submitted_us?: string;
 }
 
-/** Polls the activity of `shard`, or by default of all shards in the node's district. */
+/**
+ * Polls the activity of `shard`, or by default of all shards in the node's district (`districtOf`).
+ */
 export const useActivity = (shard?: string) =>
   useReply<Activity>("smt_getActivity", { shard }, 2000);
 

@@ -21,7 +21,7 @@ export const districtOf = (shard: string) =>
 /** Returns whether `word` is `triangle` itself or lies inside it. */
 export const isIn = (word: string, triangle: string) =>
   triangle === "root" || word.startsWith(triangle);
-/** Returns whether `word` names a triangle or a shard in a network of this `level`. */
+/** Returns what `word` names, "triangle" or "shard", in a network of this `level`. */
 export const kindOf = (word: string, level: number) =>
   tritsOf(word).length < level ? "triangle" : "shard";
 

@@ -1,5 +1,6 @@
 // The warnings above the views that show the network's recent activity. The node collects these
-// statistics from the shards of its district, and lists those that do not answer as `silent`.
+// statistics from the shards of its district (see `districtOf`), and lists those that do not answer
+// as `silent`.
 import { type Reply } from "../net.js";
 import { counted, href, Notice, Time } from "../ui.js";
 import { type Activity } from "./activity.js";

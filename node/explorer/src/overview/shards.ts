@@ -1,7 +1,7 @@
 // Determines the health of the shards in a triangle, for the explorer's diagram of the network.
 //
-// The shards of the node's district report their own health. For all other shards, the only sign is
-// whether their headers reach the global cut in time.
+// The shards of the node's district (see `districtOf`) report their own health. For all other
+// shards, the only sign is whether their headers reach the global cut in time.
 import { call, type Reply, useAsked } from "../net.js";
 import { type Cut, type NodeInfo } from "../rpc.js";
 import { type Activity } from "./activity.js";

@@ -9,7 +9,6 @@ import { Card, Field, Notice, useAction } from "../ui.js";
  * reloads the page with `?endpoint=URL`.
  */
 export function EndpointForm({ children }: { children?: ComponentChildren }) {
-  // `run` catches what its callback throws, and puts the message into `error`.
   const { error, run } = useAction();
   const submit = (event: Event) => {
     event.preventDefault();

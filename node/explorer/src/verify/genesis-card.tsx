@@ -13,7 +13,6 @@ import { useOfferedNetwork } from "./verified.js";
 export function GenesisCard() {
   // This is the node's network, even if another one is pinned.
   const { reply: network, error: missing } = useOfferedNetwork();
-  // `run` catches what its callback throws, and puts the message into `error`.
   const { error, run } = useAction();
   const hash = pinned();
   const isOther = network !== undefined && hash !== network.hash;

@@ -129,7 +129,8 @@ export async function checkProgram(
     bytesToHex(record.take(32)),
     addressText(record.take(32), network.address_prefix),
   ];
-  // A flag tells whether an upgrade is in progress. The last upgrade's error precedes the seal.
+  // A flag tells whether an upgrade is in progress. If not, the last upgrade's error follows, and
+  // then the flag that the program is sealed.
   const isSealed = !record.flag() && (record.sized(Infinity), record.flag());
   const description =
     before?.program === program ? before.description : await descriptionOf(program, object);

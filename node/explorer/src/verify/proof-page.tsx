@@ -94,7 +94,6 @@ function Proof({ proof }: { proof: Verified<ProvenFacts> }) {
 }
 
 function NoProofReason() {
-  // Ask the node again every five seconds.
   const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
   return reason ? (
     <p>

@@ -241,8 +241,7 @@ export async function checkReceipt(
   // A receipt contains hand-overs too, which could be forged with leaked keys. If two hand-overs
   // conflict, the first one seen wins, so load the stored hand-overs before reading the receipt.
   await learnHandOvers(network, shard);
-  // `undefined` names no account whose shard must have signed, and `true` accepts only a payment
-  // that its payer has signed, not a credit.
+  // `mustBeSigned` accepts only a payment that its payer has signed, not a credit.
   const paid = isArchived
     ? readHistoryReceipt(bytesOf(receipt), network, undefined, { mustBeSigned: true })
     : network.verifyReceipt(receipt);

@@ -1,5 +1,5 @@
-// The entry point of the web wallet, a static page at an origin of its own. Its rule is that a page
-// proposes, and only the user's wallet signs.
+// The entry point of the web wallet, a static page at an origin of its own. Other sites can propose
+// payments and calls, but only the wallet signs them, once the user has approved.
 //
 // A request reaches it in one of three ways: from a site that has opened it at `#site`, in a link
 // that ends in `#smt:…`, or from its own forms. All three go through `planOf` and `Approval`.
@@ -63,7 +63,8 @@ async function examine(network: Network, { sender, message }: Question): Promise
     typeof message.connect === "string"
       ? undefined
       : parseRequest(typeof message.request === "string" ? message.request : "");
-  // A link may date from before a restart. A site with that genesis could not verify the outcome.
+  // A site must name the current genesis, or it could not verify the outcome. A link need not,
+  // because it may date from before a restart.
   if (sender.kind === "site" && (request?.network ?? message.connect) !== network.hash)
     throw new SmtError("wrong_network", "the request is for another network");
   return request ? planOf(network, request) : "connect";
@@ -97,8 +98,8 @@ const Waiting = ({ what }: { what: string }) => (
 );
 
 /**
- * Rethrows an error of `examine` as the one reply to a site, which is not retried. The endpoint
- * must not choose its kind, because the site acts on that.
+ * Rethrows an error of `examine` as not retryable, because a site gets only one reply. An
+ * endpoint's error becomes `unproven`, because the site acts on the error's kind.
  */
 function asRefusal(thrown: unknown): never {
   const error = asError(thrown);

@@ -15,6 +15,7 @@ import { carryOut, gasToBuy, type Plan } from "./plan.js";
 import { Terms } from "./terms.js";
 import { keyOf, phraseOf } from "./vault.js";
 
+/** Where a request comes from: a site, a link, or the user's input in the wallet's own forms. */
 export interface Sender {
   kind: "site" | "link" | "user";
   /** The origin of a site. */
@@ -111,7 +112,7 @@ interface Ending {
 const isLost = ({ id, error }: Ending) =>
   Boolean(error?.is("too_old", "revoked")) && Date.now() - idTimeMs(id) > LOST_AFTER_MS;
 
-/** Explains an error that settles nothing. */
+/** Explains an error after which the request may still happen, or may have happened. */
 function unsettledText(ending: Ending, isPayment: boolean): string {
   const error = ending.error!;
   if (error.is("insufficient_funds")) return "At the last try you had too little money for this.";
@@ -150,7 +151,10 @@ function Proven({ ending: { paid, error }, isPayment }: { ending: Ending; isPaym
   return <Notice tone="info">{isPayment ? "Paid." : "Done."}</Notice>;
 }
 
-/** Returns whether the endpoint says that the payment with the sender's `id` has been made. */
+/**
+ * Returns whether the endpoint says that the user has already paid this request. `id` is the
+ * request's own id, or else the wallet's {@link OpenId} for it.
+ */
 function useWasPaid({ request }: Plan, id?: string): boolean {
   const { address } = useAccount();
   const ask = async () => {
@@ -180,18 +184,22 @@ export function Approval({ sender, plan }: { sender: Sender; plan: Plan }) {
   );
 }
 
+/**
+ * Renders the form that approves or declines a plan, carries the plan out, and shows the result.
+ */
 function Decision({ sender, plan, gasMoney }: { sender: Sender; plan: Plan; gasMoney: bigint }) {
   const { network, address, vault } = useAccount();
   const { request, asset } = plan;
   const open = useMemo(() => new OpenId(address, termsIn(request)), []);
-  // Once this view has an id, it keeps it, even if another tab finishes the payment and closes it.
+  // Once this view has an id, it keeps that id, even if another tab finishes the payment.
   const known = useRef(request.id ?? open.id);
   const [ending, setEnding] = useState<Ending>();
   const [isSigned, setSigned] = useState(false);
   const [isArmed, wasPaid] = [useIsArmed(), useWasPaid(plan, known.current)];
   const [isPayment, error] = [Boolean(request.amount), ending?.error];
   const isOver = ending && (!error || error.final);
-  // The id stays open until the outcome is on the screen, because the user may close the window.
+  // The id stays open (see `OpenId`) until the outcome is on the screen, because the user may close
+  // the window.
   useEffect(() => {
     if (isOver) open.close(ending.id);
     if (isOver && !error && sender.kind === "site") setTimeout(sender.leave, SUCCESS_MS);
@@ -279,7 +287,7 @@ function Decision({ sender, plan, gasMoney }: { sender: Sender; plan: Plan; gasM
 
 /** Renders the balance, and offers the faucet if that is below what is `needed`. */
 function Funds({ needed }: { needed: bigint }) {
-  // This has no mark, because a green one here would seem to vouch for the request.
+  // The balance has no badge, because "verified" here would seem to vouch for the request.
   const { live } = useBalances(useAccount().address);
   if (!live) return null;
   return (
@@ -299,7 +307,10 @@ function Funds({ needed }: { needed: bigint }) {
   );
 }
 
-/** Warns if the endpoint says that the user lacks what a call gives away, as it would cost gas. */
+/**
+ * Warns if the endpoint says that the user lacks the asset that a call gives away, because the
+ * failing call would still cost gas.
+ */
 function Lacking({ plan: { call } }: { plan: Plan }) {
   const { address } = useAccount();
   const ask = async () => !call?.gift || holds(call.asset!, address, call.gift.count);

@@ -120,7 +120,7 @@ function Holding({ address, ask }: { address: string; ask: Ask }) {
 
 export function Holdings({ ask }: { ask: Ask }) {
   const { network } = useAccount();
-  // As a key, this empties the form after each addition.
+  // This count is the form's `key`, so each addition empties the form.
   const [added, setAdded] = useState(0);
   const add = async (values: Record<string, string>) => {
     const address = values.asset!.trim().toLowerCase();

@@ -87,7 +87,7 @@ export const AssetName = ({ of }: { of: Asset }) => (
   </div>
 );
 
-/** Renders a button for the endpoint's faucet, or for the faucet that it refers to. */
+/** Renders a button for the endpoint's faucet, or else for the one at its `faucet_url`. */
 export function Faucet() {
   const { network, address } = useAccount();
   const info = useReply<NodeInfo>("smt_nodeInfo").reply;

@@ -149,7 +149,8 @@ async function call({ network, plan, key, gasMoney, proven }: Attempt, request: 
   const [connection, id, object] = [signingConnection(network), signedId(request), request.payee!];
   // A call that has expired only gets its verdict, which needs no gas.
   if (gasMoney > 0n && (await nowMs(network, object)) < placeOf(id).expiresMs) {
-    // Payments and calls have separate ids, so the call's id also makes this purchase happen once.
+    // Reuse the call's id, so that the purchase happens once. Replicas track the ids of payments
+    // and of calls separately, so the call can still use it.
     const options = { id, near: object };
     await new Wallet(connection, key).buyGas(
       key.address(network.address_prefix),

@@ -19,7 +19,7 @@ export function awaitSite(opener: Window): Promise<Site> {
     const receive = ({ source, origin, data }: MessageEvent) => {
       if (source !== opener) return;
       removeEventListener("message", receive);
-      // An opener may send its window to another address, and so replace what the user is reading.
+      // Detach from the site, which could otherwise load another page into this window.
       window.opener = null;
       let hasReplied = false;
       const reply = (reply: WalletReply) => {

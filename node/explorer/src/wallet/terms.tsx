@@ -64,6 +64,7 @@ function Warnings({ request, call }: Plan) {
   );
 }
 
+/** Renders a plan's amount, receiver, call and costs, followed by any warnings. */
 export function Terms({ plan, gasMoney }: { plan: Plan; gasMoney: bigint }) {
   const { network } = useAccount();
   const { request, call } = plan;

@@ -132,7 +132,7 @@ function viewsOf(bench: Bench, filter: string) {
   );
   // Returns the text that the filter searches: the method, arguments, outcome and caller.
   const callText = (operation: Operation) => {
-    // The node records neither for a nested call, or for a reply that no method handles.
+    // A nested call, or a reply that no method handles, has no recorded arguments or answer.
     if (hasNoArgumentsOrAnswer(operation)) return `${name(operation)} ${operation.caller}`;
     const outcome = operation.error
       ? `${operation.error.kind}: ${operation.error.message}`
@@ -229,6 +229,7 @@ function useDebounced(text: string): string {
   return settled;
 }
 
+/** Renders the card: a choice of view, a filter, a pause button and one page of operations. */
 export function Activity() {
   const [view, setView] = useState<View>("Operations");
   const [text, setText] = useState("");

@@ -27,7 +27,7 @@ function useMetadata() {
     : undefined;
 }
 
-/** Renders a number of the token's smallest units in whole tokens, and also as it is. */
+/** Renders an amount in whole tokens and, if the token has decimals, in its smallest units too. */
 export function Tokens({ of }: { of: Plain }) {
   const [metadata, units] = [useMetadata(), String(of)];
   return (

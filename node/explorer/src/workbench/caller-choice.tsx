@@ -31,7 +31,6 @@ export function CallerChoice({
   hasOwner: boolean;
 }) {
   const picker = useRef<HTMLInputElement>(null);
-  // `run` catches what its callback throws, and puts the message into `error`.
   const { run, error } = useAction();
   const accounts = all.filter((caller) => caller.source === "development" && caller !== owner);
   const main = all.filter((caller) => !accounts.includes(caller));

@@ -88,7 +88,6 @@ const COLUMNS: Column<TouchedEntry & { info: EntryInfo }>[] = [
 export function Changes({ of: { reply, error } }: { of: Reply<Replayed> }) {
   const { description } = useBench();
   const changed = reply?.touched.filter(({ before, after }) => before !== after) ?? [];
-  // `slice` is the current page of 25 changes, and `pager` has the buttons that turn the page.
   const { slice, pager } = useSlice(changed, 25, "change");
   const rows = slice.map((touched) => ({
     ...touched,

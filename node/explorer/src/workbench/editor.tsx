@@ -192,7 +192,6 @@ function TextInput({ id, name, type, draft, change, invalidId }: Props) {
 }
 
 function BytesOrFile(props: Props) {
-  // `run` catches what its callback throws, and puts the message into `error`.
   const [picker, { error, run }] = [useRef<HTMLInputElement>(null), useAction()];
   const load = async () => {
     const file = picker.current!.files![0];

@@ -2,7 +2,7 @@
 // method costs. The user can also buy more. All of this appears only on a network with prices.
 //
 // Gas is bought with a payment to the registry, and its price follows from the network's payment
-// fee.
+// fee. `docs/build/gas.md` explains sponsors, members and guests.
 import { useState } from "preact/hooks";
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
 import {
@@ -297,7 +297,6 @@ function Purchase({ isOwnGas }: { isOwnGas?: boolean }) {
         (error) => ({ error: asError(error) }),
       ),
     );
-    // Make the page's cards refresh their data.
     announceChange(bench);
   };
   return (
@@ -386,7 +385,6 @@ function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: 
 function Costs({ samples }: { samples: Sample[] }) {
   const { description, network } = useBench();
   const costs = methodCosts(samples);
-  // `slice` is the current page of 10 methods, and `pager` has the buttons that turn the page.
   const { slice, pager } = useSlice(costs, 10, "method");
   const columns: Column<(typeof costs)[number]>[] = [
     {

@@ -31,7 +31,6 @@ const IDENTITY_CODEC = { write: (value: Plain) => value, read: (value: Plain) =>
 export function Join() {
   const bench = useBench();
   const { connection, address, caller, description } = bench;
-  // `run` sets `busy` while its callback runs, and puts the message of any exception into `error`.
   const { run, busy, error } = useAction();
   const [renewalError, setRenewalError] = useState<SmtError>();
   const field = description.state.find(({ kind }) => kind === "presence");
@@ -39,8 +38,6 @@ export function Join() {
   const key = `${address} ${caller.address}`;
   const session = sessions.get(key);
   const join = async (value: Plain) => {
-    // This throws if a key from a file would sign for a genesis that the user has not chosen to
-    // trust, except on a development network.
     requirePinForKeyFile(bench);
     const presence = new Presence(
       new SharedObject(connection, address, caller.signer),
@@ -48,7 +45,6 @@ export function Join() {
     );
     if (session) await session.update(value);
     else sessions.set(key, await presence.join(value, { status: setRenewalError }));
-    // Make the page's cards refresh their data.
     announceChange(bench);
   };
   const leave = async () => {

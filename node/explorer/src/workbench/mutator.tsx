@@ -75,8 +75,6 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
   /** Signs and sends the call. A call with money travels in the memo of a payment to the object. */
   const send = async (values: Plain[], amount: bigint): Promise<Outcome> => {
     const { caller, address } = bench;
-    // This throws if a key from a file would sign for a genesis that the user has not chosen to
-    // trust, except on a development network.
     requirePinForKeyFile(bench);
     if (caller.source === "file" && !isProven) throw new SmtError("unproven", UNPROVEN);
     const call = unsignedCall(address, method.id, values);

@@ -32,8 +32,6 @@ export async function pay(
   payee = bench.address,
 ): Promise<Payment> {
   const { connection, caller, mayTopUp } = bench;
-  // This throws if a key from a file would sign for a genesis that the user has not chosen to
-  // trust, except on a development network.
   requirePinForKeyFile(bench);
   // The local server of `smt-node object dev` holds this key, and signs only logins and calls.
   if (caller.source === "object dev")
@@ -109,7 +107,6 @@ export function Pay() {
         (error) => ({ error: asError(error) }),
       ),
     );
-    // Make the page's cards refresh their data.
     announceChange(bench);
   };
   return (

@@ -35,8 +35,6 @@ function Retry({ number }: FailedReply) {
   const bench = useBench();
   const [last, setLast] = useState<{ busy?: true; error?: SmtError }>({});
   const send = async () => {
-    // This throws if a key from a file would sign for a genesis that the user has not chosen to
-    // trust, except on a development network.
     requirePinForKeyFile(bench);
     await makeCall(bench, unsignedCall(bench.address, RETRY, [BigInt(number)]));
   };
@@ -48,7 +46,6 @@ function Retry({ number }: FailedReply) {
         (error) => ({ error: asError(error) }),
       ),
     );
-    // Make the page's cards refresh their data.
     announceChange(bench);
   };
   return (

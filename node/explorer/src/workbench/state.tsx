@@ -52,7 +52,8 @@ async function entryAt(bench: Bench, key: string): Promise<Entry | undefined> {
 
 async function readHeads(bench: Bench): Promise<Heads> {
   const heads: Heads = new Map();
-  // Fetch them one at a time, because a node limits the concurrent requests of a connection.
+  // Fetch the head entries one at a time, because a node limits the concurrent requests of a
+  // connection.
   for (const field of bench.description.state) {
     const head = await entryAt(bench, headKey(field));
     heads.set(field.name, head && hexToBytes(head.value));
@@ -261,6 +262,7 @@ function SingleValues({
   );
 }
 
+/** Renders the card: the collections, and then the fields with a single value. */
 export function State() {
   const {
     description: { state },

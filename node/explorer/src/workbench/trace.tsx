@@ -47,6 +47,7 @@ export function useTrace(cause?: Cause) {
 
 const reason = ({ kind, text }: Refusal) => <Foreign text={text ? `${kind}: ${text}` : kind} />;
 
+/** Renders the payments, messages and replies of a trace as nested lists, each under its cause. */
 function Steps({ of }: { of: Step[] }) {
   const describe = useDescriptions(of.map(({ to }) => to).filter(isObject));
   const line = ({ reply, to, shard, amount, method, done, refusal, ordinal }: Step) => {
@@ -91,7 +92,7 @@ function Steps({ of }: { of: Step[] }) {
   return <>{children(undefined, of)}</>;
 }
 
-/** Renders a trace as a tree. A refusal comes first, because the call's own answer hides it. */
+/** Renders a trace as a tree. A refusal comes first, because the call's answer does not show it. */
 export function TraceView({ of, error }: { of?: Trace; error?: SmtError }) {
   if (!of) return error ? <Trouble of={error} what="What it has caused" /> : null;
   return (

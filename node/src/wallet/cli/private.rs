@@ -1,7 +1,4 @@
 //! Declares the subcommands and flags of `smt-node wallet` for private payments.
-//!
-//! clap turns the doc comments of subcommands and flags into the help text, so those comments
-//! address the user.
 
 use super::{Payer, Prefix, Sum, What, parse_sum};
 use clap::{Args, Subcommand};

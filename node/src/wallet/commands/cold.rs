@@ -77,7 +77,7 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
 }
 
 /// Runs `wallet submit`: sends the signed payment in a file, and waits until the payment reaches
-/// the requested stage. Whoever has seen the bytes can submit them later, so a failure is final
+/// the requested stage. Anybody who has seen the bytes can submit them later, so a failure is final
 /// only with a proof.
 pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failure> {
     let signed = read_payment(&flags.file)?;
@@ -115,7 +115,7 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
     })
 }
 
-/// Does the work of `submit`, whose failures it leaves without advice.
+/// Does the work of `submit`, which adds advice to any failure.
 fn deliver(context: &Context, flags: &Submit, signed: &SignedPayment) -> Result<Report, Failure> {
     let (network, payment) = (context.network(None)?, &signed.payment);
     if network.genesis().ancestor(payment.network).is_some() {
@@ -136,7 +136,8 @@ fn deliver(context: &Context, flags: &Submit, signed: &SignedPayment) -> Result<
         }
         (Ok(used), wanted) => ended(&network, &used, wanted),
         (Err(failure), _) if payment.request.is_nil() && SEQ_SETTLED.contains(&&*failure.kind) => {
-            // A node forgets a payment that it has turned away, but names one that it has kept.
+            // Fetch proof of what has used the seq. The node finds the seq by a payment's hash, but
+            // forgets payments that it has refused, so prefer the hash in its error.
             let named = ["used_by", "voided"].iter().find_map(|name| failure.fields.get(*name));
             let named = named.and_then(|id| Digest::from_hex(id.as_str()?));
             let known = named.map_or(payment.id(), PaymentId);
@@ -155,7 +156,7 @@ fn deliver(context: &Context, flags: &Submit, signed: &SignedPayment) -> Result<
     }
 }
 
-/// Reports the proven fate of the seq of a payment without an id.
+/// Reports whether a payment without a request id has paid, given the proven [`Fate`] of its seq.
 fn settled(payment: &Payment, fate: Fate) -> Result<Report, Failure> {
     let (hash, seq) = (payment.id(), payment.seq);
     let (kind, why) = match fate {

@@ -120,8 +120,7 @@ fn find_faucet(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
     if network.genesis().kind() == NetworkKind::Value {
         return Err(no_faucet("this network's money has value, so it has no faucet"));
     }
-    // `preferring` falls back to any endpoint that answers, so its result has to be checked. It
-    // also counts the endpoints that did not answer.
+    // `preferring` falls back to any endpoint that answers, so its result has to be checked.
     let (own, _) = remote.preferring(|info| info.faucet.is_some())?;
     if own.node_info()?.faucet.is_some() {
         return Ok(own);

@@ -20,7 +20,7 @@ use smt_wallet::receipts;
 use smt_wallet::send::{Sender, failed};
 use std::time::Duration;
 
-/// Why a call's id is refused. Its cancellation would cost a fee and stop nothing.
+/// The message for an attempt to cancel a call's id, which would cost a fee and stop nothing.
 const IS_CALL: &str = "this id is a call's, which cannot be cancelled. The call expires five \
                        minutes after its id was made. Repeat its command to learn whether it has run";
 

@@ -114,7 +114,6 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
         Cost::DEFAULT,
     );
     let entry = entry.map_err(|error| match &error {
-        // The wallet already has this key, under the name `held`.
         KeystoreError::Held(held) => {
             let text = format!(
                 "{error}. If you have lost its passphrase, first move {} away",

@@ -104,9 +104,9 @@ pub(super) fn paid_report(network: &Network, paid: &Payment, wait: Wait, is_name
     Report::new(human, json.into())
 }
 
-/// Reports what came first under an id: the cancellation or revocation that the user `wanted`, or
-/// another payment. It succeeds only if the wish is met, so that a script cannot take a paid id for
-/// a cancelled one.
+/// Reports the outcome of a cancellation or revocation. `used` is the payment that has used the id.
+/// This fails unless the id has ended as the user `wanted`, so that a script cannot mistake a paid
+/// id for a cancelled one.
 pub(super) fn ended(network: &Network, used: &Payment, wanted: Intent) -> Result<Report, Failure> {
     let (id, json) = (used.request_id.unwrap_or_default(), payment_json(network, used));
     let text = match used.state {

@@ -43,7 +43,8 @@ pub(super) fn send(context: &Context, flags: &Send, what: &What) -> Result<Repor
 }
 
 /// Pays an object on behalf of another command. Returns the report and the object's verified
-/// answer. Until the caller marks the outcome as reported, equal terms continue this payment.
+/// answer. Until the caller marks the outcome as reported, a command with the same terms continues
+/// this payment instead of paying again.
 pub(crate) fn pay(
     network: &Network,
     remote: &Remote,

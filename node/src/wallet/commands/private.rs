@@ -168,7 +168,6 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
         false if node.network().genesis().pool.is_none() => {
             say("creating this development network's shielded pool; that happens once, and costs \
                  you nothing");
-            // `quietly` hides the progress messages.
             quietly(|| create_pool(&context.dir, node, &pool, None, None))?;
         }
         false => {
@@ -189,7 +188,8 @@ fn node_of(context: &Context, network: Network, timeout: Timeout) -> Result<Node
 }
 
 impl Owner {
-    /// Takes the key's name from an argument that can be an address in the command's public form.
+    /// Builds an `Owner` from a key's name. Refuses an address, which the command accepts only
+    /// without `--private`.
     fn named(name: Option<&String>, passphrase: &PassphraseSource) -> Result<Owner, Failure> {
         let text = "a private account is named by its key, and not by an address";
         if name.is_some_and(|name| Address::parse(name).is_ok() || PrivateAddress::has_prefix(name))

@@ -107,8 +107,9 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     write_out(flags.out.as_deref(), &bytes, report)
 }
 
-/// Returns whether `id` is provably a payment between keys that leaves no credit in the shard of
-/// the key `at`. Such a payment leaves one only in the payee's shard, if that is not the payer's.
+/// Returns whether `id` is provably a payment between keys that creates no credit in the shard of
+/// the key `at`. Such a payment creates a credit only in the payee's shard, and only if the payer
+/// is in another shard.
 fn is_never_credited(context: &Context, network: &Network, id: PaymentId, at: &Address) -> bool {
     if at.is_object() {
         return false;

@@ -197,7 +197,6 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
             entry.amount, entry.counterparty, entry.seq, entry.id
         )
     });
-    // A date is shown to the second.
     let dates = page.entries.iter().map(|entry| one_line(entry.time.get(..19).unwrap_or_default()));
     let mut lines: Vec<_> =
         dates.zip(changes).map(|(date, change)| format!("{date}Z  {change}")).collect();

@@ -1,8 +1,9 @@
-//! Exchanges a receipt from before a network's restart, for `smt-node verify`.
+//! Exchanges a receipt from before a network's restart for one that `smt-node verify` can trust.
 //!
-//! The old network's signatures prove nothing any more, and the restart may have lost what they
-//! have signed. So the old receipt only names a record. A node then proves the same record with a
-//! path to one of the last headers in the new genesis.
+//! The old committees' keys may have leaked, and the restart may have lost a record that they
+//! signed. So the old receipt serves only to identify the record. A node then proves the same
+//! record with a path to the old shard's [last header](smt_types::genesis::LastHeader), whose
+//! digest is in the new genesis.
 
 use crate::wallet::cli::VerifyReceipt;
 use smt_api::methods::{GetHistoryReceipt, GetReceipt};
@@ -38,7 +39,8 @@ pub(super) fn exchange(
             recorded(credit.payment.0, credit.payer)
         }
         Record::Credit(credit) => recorded(credit.payment.0, credit.payee),
-        // After a split, each child has the operations of its parent.
+        // If the restart has split the shard, each new shard has the old one's operations, so ask
+        // the first.
         Record::Operation(ran) => {
             recorded(ran.id.0, registry_of(shard.shards(genesis.level).next().unwrap_or(shard)))
         }

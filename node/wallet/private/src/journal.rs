@@ -13,7 +13,8 @@
 //! amounts. A paying command holds the directory's lock until it has printed its outcome.
 //!
 //! Replicas never see the request id of a private payment, because it would link the payment's
-//! transfers to each other and to the payer's records. So only this journal makes it pay once.
+//! transfers to each other and to the payer's records. So only this journal keeps a request id from
+//! paying twice.
 
 use crate::files;
 use crate::node::journals_dir;

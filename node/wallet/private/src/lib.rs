@@ -21,8 +21,8 @@
 //!   signed with a new key and the pool pays for its gas, unless the user names a key for both.
 //! - **A payment has at most one transfer that can still run**, and that transfer expires within
 //!   minutes.
-//! - **The request id of a payment from the pool never leaves the journal.** So it protects only on
-//!   this device.
+//! - **The request id of a payment from the pool never leaves the journal.** So the id prevents a
+//!   second payment only on this device.
 //!
 //! The wallet's directory for a network holds `pool/log`, `pool/proving.key`, and one journal per
 //! account under `pool`.

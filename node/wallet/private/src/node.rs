@@ -175,7 +175,8 @@ impl Node {
         time_us: u64,
         gas_key: Option<&SecretKey>,
     ) -> Result<(), Failure> {
-        // Each call needs an unused lane. All lanes of a new key are.
+        // Each call needs an unused lane (see `LaneId`). A new key has used none, so lane 0 will
+        // do.
         let (key, lane, payer) = match gas_key {
             Some(key) => (key.clone(), u64::from_le_bytes(random()?), Payer::Caller),
             None => (SecretKey::from_seed(*Seed::generate()?.as_bytes()), 0, Payer::Object),
@@ -211,8 +212,8 @@ fn pool_dir(network: &Network) -> PathBuf {
 ///
 /// A stopped network can be restarted under a new genesis, for which the wallet has a new
 /// directory. Pending transfers stay valid across such a restart, so the journals remain in the
-/// directory of the network that founded the pool. In contrast, each network has its own cached
-/// copy of the pool's log, because a restart can lose the log's last entries.
+/// directory of the network on which the pool was created. In contrast, each network has its own
+/// cached copy of the pool's log, because a restart can lose the log's last entries.
 pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     let founder = network.genesis().pool_origin(network.hash()).network;
     if founder == network.id() {

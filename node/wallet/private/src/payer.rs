@@ -73,7 +73,7 @@ pub struct Payer<'a> {
     journal: Journal,
     reader: Reader<'a>,
     prover: Option<Prover>,
-    /// How to get `gas_key`, until a transfer needs it.
+    /// The function that provides `gas_key`. It is called once, when a transfer first needs gas.
     buy_gas: Option<BuyGas<'a>>,
     /// The key that signs the transfers and pays their gas, if the user has chosen one.
     gas_key: Option<SecretKey>,
@@ -101,8 +101,8 @@ impl<'a> Payer<'a> {
         Ok(Payer { node, pool, named, key, owner, journal, reader, prover, buy_gas, gas_key })
     }
 
-    /// Lets a key pay for the transfers, so that they run even if the pool has no gas. This links
-    /// them to that key for everybody to see. `buy_gas` is called only if there is something to
+    /// Lets a key pay for the transfers, so that they run even if the pool has no gas. Everybody
+    /// can then see that this key has made them. `buy_gas` is called only if there is something to
     /// send, so an invalid or completed payment costs nothing.
     #[must_use]
     pub fn with_gas(self, buy_gas: Option<BuyGas<'a>>) -> Payer<'a> {

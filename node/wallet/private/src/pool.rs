@@ -52,7 +52,7 @@ impl NetworkPool {
         }
         let terms = smt_pool::terms(genesis, &node.network.hash());
         // The all-zero address lies in the first shard. The level is that of the network on which
-        // the pool was founded, which after a restart is an earlier network.
+        // the pool was created, which after a restart is an earlier network.
         let shard = Address::default().shard(genesis.pool_origin(node.network.hash()).level);
         let pool = NetworkPool {
             // `GUESTS_RATE`, the gas per second that the pool sponsors, also affects the address.

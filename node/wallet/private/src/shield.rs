@@ -62,7 +62,8 @@ pub fn shield(
     let deposit = || {
         let (offered, least) =
             (amount.map_or_else(|| sender.payable(&key), Ok)?, pool.least_deposit());
-        // An earlier attempt may have paid before the least deposit rose.
+        // Refuse an amount below the minimum deposit, unless an earlier attempt may have paid
+        // before the minimum rose.
         if offered < least && (request.is_new || sender.is_unused(request.id)?) {
             let text = format!("this pool takes deposits of at least {least}, not {offered}");
             return Err(Failure::text(Exit::Failed, "deposit_too_small", text));

@@ -170,7 +170,7 @@ fn types(fields: &Fields) -> Vec<&Type> {
     fields.iter().map(|field| &field.ty).collect()
 }
 
-/// Generates the description of `fields`. Unnamed fields are called `0`, `1` and so on.
+/// Generates the description of `fields`.
 fn describe(fields: &Fields) -> Tokens {
     let types = types(fields);
     let names = fields.members().map(|member| match member {

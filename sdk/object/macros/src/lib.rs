@@ -123,8 +123,7 @@ pub fn left(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Reports a method attribute that is used outside a `#[shared_object]` block. Inside such a block,
-/// the outer macro removes these attributes before they can expand.
+/// Reports a method attribute that is used outside a `#[shared_object]` block.
 fn misplaced(item: TokenStream) -> TokenStream {
     with_error(item, "this attribute belongs on a method in an `impl` with `#[shared_object]`")
 }

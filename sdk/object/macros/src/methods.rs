@@ -2,8 +2,7 @@
 //! callable.
 //!
 //! For each method with a [`MethodAttribute`], the macro generates a description and a handler. The
-//! description has the method's name, types and documentation. The handler decodes a call's
-//! arguments, calls the method and encodes its answer.
+//! handler decodes a call's arguments, calls the method and encodes its answer.
 //!
 //! The method also gets a handle, the constant by which programs name it.
 //!
@@ -186,8 +185,6 @@ fn entry(id: Option<u32>, attribute: &MethodAttribute, method: &ImplItemFn) -> R
         return Err(Error::new_spanned(signature, text));
     }
     let (name, text) = (&signature.ident, documentation(&method.attrs));
-    // `named` describes each argument, and `read` is the code that decodes the arguments from the
-    // reader `from` into variables.
     let (described, named, read) =
         (name.unraw().to_string(), descriptions(&arguments, &types), read(&arguments, &types));
     let access = if kind == "getter" { quote!(view) } else { quote!(change) };
@@ -234,7 +231,6 @@ fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
             format!("a `#[{kind}]` method takes one argument: `user: Address`"),
         ));
     }
-    // `no_answer` compiles only if the method returns `()` or `Result<()>`.
     let (name, returns) = (&signature.ident, returns(signature));
     Ok(quote_spanned! { Span::mixed_site() =>
         ::smt_object::dispatch::Hook = Some(|user| {

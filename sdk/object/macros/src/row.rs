@@ -1,8 +1,7 @@
 //! Expands `#[derive(Row)]`, which lets a program store a struct as a row of a `Table`.
 //!
 //! `#[key]` marks the fields of the primary key, and with `#[key(auto)]` the table numbers the rows
-//! itself. Attributes above the struct, such as `#[index(by_due = (due, id))]` or `#[unique(by_name
-//! = name)]`, declare the indexes.
+//! itself.
 
 use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{format_ident, quote, quote_spanned};

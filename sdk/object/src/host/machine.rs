@@ -183,10 +183,11 @@ fn check_end() {
     }
 }
 
-/// Aborts the running call unless `gas` covers its fuel so far, and the postage of what it has sent
-/// since the turn `start`. The network also counts the bytes that the call stores.
+/// Aborts the running call unless `gas` covers its fuel so far, plus the gas for the messages that
+/// it has sent since [`Shard::turns`] was `start`. The network also counts the bytes that the call
+/// stores.
 pub(crate) fn check_prepaid(gas: u64, start: u64) {
-    // The network looks at the cost last.
+    // The network checks the cost last, so report other errors first.
     check_end();
     let postage = |message: &Message| match message.stage {
         Stage::Sent { turn } if turn > start => {

@@ -137,11 +137,11 @@ pub(crate) struct Message {
     pub(crate) reply_gas: u64,
     /// The outcome, once it is known.
     pub(crate) reply: Option<Result<Vec<u8>>>,
-    /// Where the message is or, once there is a reply, where that is.
+    /// Where the message is or, once it is answered, where its reply is.
     pub(crate) stage: Stage,
 }
 
-/// Where a message or reply is. Those with the least stage run first.
+/// Where a message or reply is. Messages and replies run in the order of their stages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Stage {
     /// It has arrived at `time`, and waits in its object's queue.

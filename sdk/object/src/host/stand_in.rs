@@ -137,7 +137,7 @@ pub fn remove(key: &[u8]) {
 fn set(key: &[u8], value: Option<&[u8]>) {
     let bytes = value.unwrap_or_default();
     with_storage_charge(WRITE_FUEL + encoding_fuel(bytes), key.len() + bytes.len(), |machine| {
-        // `invoke` charges for each changed key. `machine.set` records how to undo the write.
+        // `invoke` charges for each changed key.
         machine.changed.insert(key.to_vec());
         machine.set(|object| &mut object.state, key.to_vec(), value.map(<[u8]>::to_vec));
     });
@@ -283,7 +283,6 @@ fn record_sent(
 
 fn store_pending(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
     let number = number.unwrap_or_else(|| {
-        // `calls` is the counter that numbers an object's messages and scheduled calls.
         machine.counters().calls += 1;
         machine.object().counters.calls
     });
@@ -428,7 +427,6 @@ pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
     check_length("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
     with_storage_charge(SEND_FUEL + encoding_fuel(bytes), bytes.len(), |machine| {
         machine.counters().calls += 1;
-        // A program offers its getters and mutators, except for the method that runs in an upgrade.
         if !machine.object().program.offers(method) {
             abort("bad_schedule", format!("the program has no mutator {method} to schedule"));
         }

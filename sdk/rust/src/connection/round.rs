@@ -41,9 +41,9 @@ impl Connection {
         self.once_each(|| self.download_network()).await
     }
 
-    /// Makes a call that must not run twice. It is repeated only if the rate limit has refused it.
-    /// An attempt of several calls needs that too, because its first call would otherwise use up
-    /// the allowance each time.
+    /// Makes a call that must not run twice. It is retried only if the rate limit has refused it.
+    /// Also use this for each call of an attempt that makes several. Retrying the whole attempt
+    /// would use up the rate limit with its first call each time.
     pub async fn call_once(&self, method: &str, params: &Value) -> Result<Value> {
         within_rate_limit(|| self.call(method, params)).await
     }
@@ -85,7 +85,8 @@ impl Connection {
         &self,
         attempt: impl Fn() -> F,
     ) -> Result<T> {
-        // The watchdog has two allowances of switches.
+        // `spare` counts how often the round may start over. The watchdog allows `SWITCHES_MAX`
+        // switches for each of its two causes.
         let (mut left, mut spare) = (self.endpoint_count(), 2 * SWITCHES_MAX);
         loop {
             left -= 1;

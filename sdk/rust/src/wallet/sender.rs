@@ -50,7 +50,7 @@ impl Request {
         self.result.is_none() && !self.is_pending
     }
 
-    /// Replicas accept a revocation even if they have forgotten its id.
+    /// Returns `false` for a revocation, which replicas accept even if they have forgotten its id.
     fn can_be_too_old(&self) -> bool {
         self.terms.intent() != Intent::Revoke
     }
@@ -99,7 +99,7 @@ impl<'a> Sender<'a> {
             }
             start = Instant::now();
         }
-        // These errors are one endpoint's word, so let a repeat ask another endpoint.
+        // These errors are unproven, so switch endpoints in case the user repeats the call.
         let mut errors = self.requests.iter().filter_map(|one| one.result.as_ref()?.as_ref().err());
         if errors.any(|error| error.is(&["ended", "insufficient_funds", "too_old"])) {
             self.connection.leave_endpoint();
@@ -208,7 +208,8 @@ impl<'a> Sender<'a> {
             let (id, own) = (request.terms.request, request.signed.as_ref());
             match reply.and_then(|result| receipts.verify(&result, id, own)) {
                 Ok(payment) => request.settle(payment),
-                // The endpoint may remember the id's time although too few other replicas do.
+                // The look-up can miss this, because the endpoint may remember older ids than the
+                // other replicas do.
                 Err(error) if error.is(&["too_old"]) && request.can_be_too_old() => {
                     request.fail_as_too_old();
                 }

@@ -118,6 +118,7 @@ pub fn chunk_at<N: Nodes>(
     }
 }
 
+/// Returns the entries below `at`, or `None` if there are too many.
 fn entries_below<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Vec<ChunkEntry>> {
     let mut leaves = Vec::new();
     let mut stack = Vec::from([at]);

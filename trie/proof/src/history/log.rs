@@ -53,7 +53,7 @@ impl HistoryLog {
         Self::default()
     }
 
-    /// Appends an entry. This costs two hashes on average.
+    /// Appends an entry.
     ///
     /// # Errors
     ///

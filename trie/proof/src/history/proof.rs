@@ -204,8 +204,7 @@ impl InclusionProof {
         Ok(VerifiedHistoryEntry { index, entry: *entry })
     }
 
-    /// Computes the root that the history must have if this proof is valid for `entry`. This costs
-    /// at most 49 hashes.
+    /// Computes the root that the history must have if this proof is valid for `entry`.
     ///
     /// It is for verifiers that know only a digest of the true root. They must hash the result and
     /// compare the two digests.

@@ -1,4 +1,5 @@
-//! Changes the queues while a log entry runs, and keeps their turns and indexes in step.
+//! Changes the objects' [queues](super) while a log entry runs, and keeps their turns and indexes
+//! in step.
 
 use super::*;
 use crate::objects::size::Tally;

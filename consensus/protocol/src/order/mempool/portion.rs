@@ -12,8 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) enum Owner {
     /// The member that has sent an operation, or this replica if a client has submitted it here.
     Sender(ReplicaIndex),
-    /// A member that passes on another member's confirmations. These are free, so a Byzantine
-    /// member could otherwise use them to displace the operations of the relay's clients.
+    /// A member that passes on another member's confirmations. Confirmations are free and get a
+    /// separate portion, because a Byzantine member could otherwise use them to displace the
+    /// operations of the relay's clients.
     Relay(ReplicaIndex),
 }
 

@@ -1,7 +1,8 @@
-//! Opens what a node's archive has of the networks that its own continues.
+//! Opens the archived history of the network's [ancestors](smt_types::genesis::Ancestor).
 //!
-//! The old nodes could not write their shard's last epoch, because the restart makes it. So a new
-//! node adds it from the files beside its genesis, or else fetches it like any missing epoch.
+//! The old nodes could not archive their shard's [last epoch](smt_types::genesis::LastHeader),
+//! because the restart itself creates it. So a new node adds that epoch from the files beside its
+//! genesis, or else fetches it like any missing epoch.
 
 use crate::handle::ReplicaHandle;
 use crate::past::Past;
@@ -22,7 +23,7 @@ use std::sync::Arc;
 /// node does not have that ancestor's genesis.
 ///
 /// `own` is the node's archive, and `default` the one in its state directory. `smt-node restart`
-/// leaves the old epochs there, also if the node is going to keep no archive, or a new one.
+/// leaves the old epochs in `default`, even if the node is going to keep no archive, or a new one.
 pub(crate) fn open(
     network: &ArchivedNetwork,
     shard: ShardAddress,
@@ -61,7 +62,8 @@ pub(crate) fn open(
 }
 
 /// Gives each restarted network's folder the accounts with which it begins, if it lacks them. They
-/// are those of its predecessor's last epoch, so a follower needs no file of a founder.
+/// are computed from the predecessor's last epoch, so a follower needs no file with the start
+/// state.
 pub(super) fn derive_start_accounts(handle: &ReplicaHandle) -> Result<(), ArchiveError> {
     let pasts = [&handle.past].into_iter().chain(handle.lineage.earlier());
     let folders = Vec::from_iter(pasts.filter_map(|past| past.folder.as_deref()));

@@ -150,7 +150,6 @@ impl Filler {
                     debug!(node = %self.handle.node(), "fetched {span}");
                     return Ok(());
                 }
-                // In these two cases the source does not have the epochs, so try the next one.
                 Err(ArchiveError::Missing(_)) => {}
                 Err(ArchiveError::Fetch { source, .. })
                     if source.kind() == io::ErrorKind::NotFound => {}
@@ -180,6 +179,7 @@ impl Filler {
         }
     }
 
+    /// Starts copying the newest segment of `gap` that `source` has.
     fn fetch(&self, gap: Span, source: Source) -> Copying {
         // Hold the replica only weakly, because a download may block for a long time and must not
         // keep a stopped node's store open.
@@ -229,8 +229,8 @@ impl Filler {
 }
 
 /// Verifies that a downloaded segment ends on this node's own chain of headers. If the node knows
-/// no header for the segment's last epoch, the segment must be signed by the current committee,
-/// because a former committee's keys may have leaked.
+/// no header for the segment's last epoch, the segment must be signed by the current committee or
+/// lead to the next segment in the folder, because a former committee's keys may have leaked.
 fn check_anchor(past: &Past, folder: &Folder, preface: &Preface) -> Result<(), Flaw> {
     let (last, opening) = (preface.span.last, preface.before.epoch());
     match past.digest_of(last) {
@@ -249,10 +249,7 @@ fn check_anchor(past: &Past, folder: &Folder, preface: &Preface) -> Result<(), F
             }
             Ok(())
         }
-        // We know no header to compare with, and the segment is signed by a former committee, whose
-        // keys may have leaked. Refuse it unless the next segment is already in the folder, waiting
-        // to be indexed. In that case `Folder::add` verifies that this segment leads to the next
-        // one.
+        // If the folder has the next segment, `Folder::add` verifies that this segment leads to it.
         None if folder.cut(last).is_err()
             && folder.trust().has_closed(&preface.certified().header) =>
         {
@@ -266,7 +263,8 @@ struct Download {
     swarm: SwarmHandle,
     peer: PeerId,
     part: Cursor<Vec<u8>>,
-    /// The running numbers and the offset to request next, or `None` after the last part.
+    /// The epochs, by [running number](crate::lineage), and the offset to request next, or `None`
+    /// after the last part.
     next: Option<(Span, Option<u64>)>,
 }
 

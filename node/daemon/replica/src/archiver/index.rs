@@ -34,7 +34,8 @@ pub(super) async fn run_for_ancestors(handle: Arc<ReplicaHandle>) {
         let pass = tokio::task::spawn_blocking(move || {
             for past in own.lineage.earlier().filter(|_| own.status().paused.is_none()) {
                 let Some(folder) = &past.folder else { continue };
-                // Other processes fetch and prune these files, and so do a split shard's siblings.
+                // Rescan, because other processes fetch and prune these files, as do the nodes of
+                // the other shards into which the old shard was split.
                 if advance(&own, past, folder)? || folder.rescan()? {
                     return Ok(true);
                 }
@@ -106,7 +107,7 @@ pub(super) fn advance(
         let shrunk = Indexed { runs: kept.among(&runs), oldest };
         let disk = Disk::new(handle.store().clone());
         // Start at the key `[0]`, which skips `Indexed` under the empty key. Each row's key ends
-        // with a running number, which `number_of` reads.
+        // with the epoch's running number (see `lineage`), which `number_of` reads.
         let rows =
             stored::rows(&disk, Column::Archived, &[], &[0]).take_while(|_| handle.is_running());
         let pruned = Span { first: 1, last: kept.first.saturating_sub(1) }.shifted(past.offset);

@@ -4,7 +4,7 @@
 //! The archive has one segment for each complete [volume](smt_archive::span::VOLUME_EPOCHS). The
 //! epochs of an unfinished volume can go into small
 //! [pieces](smt_archive::listing::Listing::pieces), so that the archive is only seconds behind the
-//! shard. When the volume is complete, its pieces are merged.
+//! shard.
 
 use super::index;
 use crate::handle::ReplicaHandle;
@@ -57,8 +57,9 @@ pub fn first_needed(past: &Past) -> Option<Epoch> {
     Some(Epoch(next.unwrap_or(0)))
 }
 
-/// Returns the number of epochs that are due in the archive but come after its last one, or `None`
-/// if there is no archive. It stays small unless the archive cannot be written, or is too slow.
+/// Returns by how many epochs the archive's end lags behind the epochs that should be sealed, or
+/// `None` if there is no archive. It stays small unless the archive cannot be written, or is too
+/// slow.
 #[must_use]
 pub fn overdue_epochs(handle: &ReplicaHandle) -> Option<u64> {
     let (last, decided) =
@@ -69,8 +70,9 @@ pub fn overdue_epochs(handle: &ReplicaHandle) -> Option<u64> {
     )
 }
 
-/// Returns the last epoch that every archive seals once the cut `decided` is the newest. The store
-/// keeps `WHOLE_EPOCHS` epochs in full, and each volume is sealed when it is half that old.
+/// Returns the last epoch that even an archive without prompt sealing must have once `decided` is
+/// the newest cut. The store keeps `WHOLE_EPOCHS` epochs in full, and each volume is sealed when it
+/// is half that old.
 fn last_aged(decided: u64) -> u64 {
     Span::volume_of(decided.saturating_sub(WHOLE_EPOCHS / 2)).first.saturating_sub(1)
 }
@@ -95,6 +97,7 @@ pub fn seal_all(past: &Past, should_continue: ShouldContinue<'_>) -> Result<(), 
     past.folder.as_ref().map_or(Ok(()), |folder| seal(past, folder, u64::MAX, should_continue))
 }
 
+/// Seals the store's unsealed epochs up to `due`, and merges the pieces of complete volumes.
 fn seal(
     past: &Past,
     folder: &Folder,
@@ -102,8 +105,6 @@ fn seal(
     should_continue: ShouldContinue<'_>,
 ) -> Result<(), ArchiveError> {
     let listing = folder.listing();
-    // `wanted` begins at the first epoch that the archive keeps. Its unsealed epochs are those that
-    // are in the store but in no file.
     let (files, wanted) = (listing.epochs(), Span { last: due, ..listing.extent() });
     let unsealed =
         union(wanted.among(&past.in_store()).into_iter().flat_map(|run| run.without(&files)));
@@ -248,9 +249,10 @@ impl Sealer {
         before_gap.max(last_aged(self.handle.status().epoch))
     }
 
+    /// Writes a checkpoint if the newest is a month old, or if later balances cannot be computed
+    /// without one.
     fn write_checkpoint(&mut self) -> Result<(), ArchiveError> {
         let listing = self.folder.listing();
-        // These are the epochs after the newest checkpoint, up to the last sealed one.
         let since = Span {
             first: listing.checkpoints.last().map_or(1, |epoch| epoch.saturating_add(1)),
             ..listing.extent()

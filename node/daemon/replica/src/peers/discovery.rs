@@ -1,9 +1,11 @@
 //! Finds the other replicas. This task requests [address records](super::record::AddressRecord)
-//! from connected replicas, and tells the swarm to dial the addresses of this node's partners.
+//! from connected replicas, and tells the swarm to dial the addresses of this node's
+//! [partners](smt_consensus::topology).
 //!
-//! A node does not need the records of the whole network. It requests those of its district and of
-//! its partners' shards, and it asks each connected replica about that replica's own shard.
-//! [`super::visits`] finds all other records when they are needed.
+//! A node does not need the records of the whole network. It requests those of its
+//! [district](smt_consensus::routes) and of its partners' shards, and it asks each connected
+//! replica about that replica's own shard. [`super::visits`] finds all other records when they are
+//! needed.
 //!
 //! Records are sent only on request. A node that is new or has moved first connects to its
 //! [bootnodes](Discovery::bootnodes). It then connects to each partner that it learns of. All these
@@ -362,6 +364,7 @@ impl Progress {
     }
 }
 
+/// Fetches the records of `triangle` from `peer`, and returns the replicas whose records were new.
 pub(super) async fn fetch(
     me: NodeId,
     swarm: &SwarmHandle,

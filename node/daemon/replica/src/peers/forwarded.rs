@@ -37,7 +37,8 @@ pub const WAIT_CREDITED: &str = "wait_credited";
 pub const PROVEN: &str = "proven";
 /// Returns receipts from the replica's own records, with null where it has none.
 pub const RECEIPTS: &str = "receipts";
-/// Signs what became of the call in a [`FindingQuery`], and returns a [`FindingReply`].
+/// Returns the replica's signed statement of what became of the call in a [`FindingQuery`], as a
+/// [`FindingReply`].
 pub const FINDING: &str = "finding";
 /// Returns what became of the payments, messages and replies with the given ids, for a trace.
 pub const STEPS: &str = "steps";
@@ -99,9 +100,9 @@ pub struct Call {
     /// number of short calls. Under overload, the replica drops the answers for the clients with
     /// the highest load first, and tries their calls last.
     pub load: u32,
-    /// A pseudonym for the call's client. The replica uses it to divide an object's sponsored gas
-    /// for guests fairly among clients. A node may invent any number of pseudonyms, so the replica
-    /// also limits the node as a whole.
+    /// A pseudonym for the call's client. The replica uses it to divide the gas that an object pays
+    /// for its guests fairly among clients. A node may invent any number of pseudonyms, so the
+    /// replica also limits the node as a whole.
     pub client: u64,
     /// The key with which the client has logged in at the calling node. It determines what the
     /// client is allowed to see. The replica accepts it without proof, because a node that is
@@ -215,7 +216,7 @@ pub struct Getters {
     pub object: [u8; 32],
     /// The getters to run on the object.
     pub getters: Vec<Getter>,
-    /// The state must include all operations up to this ordinal.
+    /// The state must include all operations up to this [ordinal](smt_types::log::ordinal).
     pub after: u64,
 }
 

@@ -208,8 +208,8 @@ impl Authenticator {
 }
 
 impl Admission for Authenticator {
-    /// The proof names the epoch in which our key got its seat, so that the peer knows in which
-    /// committee to look the key up.
+    /// Returns this node's proof. It names the epoch in which our key got its seat, so that the
+    /// peer knows in which committee to look the key up.
     fn introduce(&self, challenge: &Challenge) -> Vec<u8> {
         if self.node.is_follower() {
             return Proof::Follower.to_bytes();
@@ -229,8 +229,7 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Verifies a peer's proof, and returns its role or the reason for refusing it. For a replica
-    /// this takes one signature check, about 50 µs.
+    /// Verifies a peer's proof, and returns its role or the reason for refusing it.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
         match Proof::from_bytes(proof, PROOF_BYTES_MAX) {
             Ok(Proof::Replica(node, signature)) => {
@@ -263,8 +262,9 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Each partner is a sender of its own. The other replicas are too many for that, so those with
-    /// the same index count as one sender. A Byzantine replica then crowds out no other index.
+    /// Gives each [partner](smt_consensus::topology) its own sender number. The other replicas are
+    /// too many for that, so those with the same index share a number. A Byzantine replica can then
+    /// crowd out only replicas with its own index.
     fn sender_number(&self, peer: PeerId) -> Option<usize> {
         let node = self.peer_book.node(&peer)?;
         let as_partner = self.partners.iter().position(|partner| *partner == node);

@@ -5,8 +5,9 @@
 //! [`REQUEST_INTERVAL_MIN`]. Requests to different replicas are independent, so a replica that
 //! keeps reconnecting, answers slowly or always has new records does not delay the others.
 //!
-//! In addition, a random replica is asked from time to time, and more often while a partner is
-//! missing. Events can bring this random request forward, but never delay it.
+//! In addition, a random replica is asked from time to time, and more often while a
+//! [partner](smt_consensus::topology) is missing. Events can bring this random request forward, but
+//! never delay it.
 //!
 //! The parameter `random` is always a random byte for jitter.
 

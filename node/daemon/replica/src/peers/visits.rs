@@ -1,6 +1,7 @@
 //! Opens temporary connections to other shards, so that clients' requests can be forwarded there. A
-//! node is permanently connected only to its partners. That is enough for credits, which travel
-//! from partner to partner, but a client's request goes directly to its shard.
+//! node is permanently connected only to its [partners](smt_consensus::topology). That is enough
+//! for credits, which travel from partner to partner, but a client's request goes directly to its
+//! shard.
 //!
 //! A *visit* is such a temporary connection to a shard. It first dials one replica, and then the
 //! whole committee if that replica does not answer. The addresses come from the address book and
@@ -10,8 +11,8 @@
 //! its adjacent shards. So the search walks towards the target from shard to shard, which takes at
 //! most seven hops.
 //!
-//! A replica has a partner in every shard of its own district. It visits such a shard only if a
-//! request needs another replica there.
+//! A replica has a partner in every shard of its own [district](smt_consensus::routes). It visits
+//! such a shard only if a request needs another replica there.
 
 use super::discovery::fetch;
 use super::{Names, NetworkView};

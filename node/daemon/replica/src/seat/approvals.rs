@@ -33,8 +33,8 @@ pub enum Name {
     /// New budgets. A shard numbers its changes of budgets consecutively, and the file is named
     /// after that number. So a second approval for the same number replaces the first.
     Budgets(Budgets),
-    /// The end of the shard, identified by the fingerprint of its plan. An operator approves one
-    /// plan at a time.
+    /// The end of the shard before a restart, identified by the fingerprint of the
+    /// [plan](Reconfiguration::End) for the next network. An operator approves one plan at a time.
     End(Fingerprint),
 }
 

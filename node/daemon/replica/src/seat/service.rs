@@ -65,8 +65,7 @@ impl SeatService {
         self.known().candidates.fresh(self.view.clock.now())
     }
 
-    /// Records a candidate's progress report if it is for our shard and validly signed. This costs
-    /// one signature check.
+    /// Records a candidate's progress report if it is for our shard and validly signed.
     pub fn note_progress(&self, progress: Progress) {
         if progress.node.shard != self.handle.node().shard
             || !progress.is_signed(self.view.genesis_hash)

@@ -42,7 +42,8 @@ pub enum Part {
     Chunk(StateChunk),
     /// The outbox for another shard.
     Outbox(Box<Outbox>),
-    /// Parcels of the preceding outbox that the receiving shard has not consumed yet.
+    /// [Parcels](smt_types::credit::Parcel) of credits from the preceding outbox that the receiving
+    /// shard has not consumed yet.
     Parcels(Stretch),
     /// The end of the file, with the number of preceding records.
     End(u32),

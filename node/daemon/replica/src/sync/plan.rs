@@ -102,7 +102,7 @@ struct Peer {
     polled_at: Option<Time>,
     requests: usize,
     failures: u32,
-    /// How often the peer's cut was chosen although all its sources could be Byzantine.
+    /// How often the peer's cut was chosen although all replicas that held it could be Byzantine.
     turns: u32,
     paused_until: Time,
     speed: Option<u64>,
@@ -148,7 +148,7 @@ enum Stage {
     Done,
 }
 
-/// The state machine that fetches one state. The module documentation describes its stages.
+/// The state machine that fetches one state.
 pub struct Plan<'a> {
     own: Epoch,
     is_forced: bool,
@@ -532,6 +532,7 @@ impl<'a> Plan<'a> {
         })
     }
 
+    /// Ends the survey or the booking stage once the replicas' statuses allow it.
     fn advance_stage(&mut self, now: Time) -> Vec<Event> {
         let known: Vec<Standing> =
             self.usable().filter_map(|(_, peer)| peer.effective_standing(now)).collect();
@@ -632,7 +633,7 @@ impl<'a> Plan<'a> {
     /// Two kinds of cut are accepted only as a last resort, when `is_late` is set:
     ///
     /// - A cut with so few sources that all of them could be Byzantine. They could stop serving it
-    ///   halfway, so the replicas take turns.
+    ///   halfway, so each attempt chooses the cut of another replica.
     /// - An old cut, which replicas still hold because other nodes keep fetching it. It leaves many
     ///   epochs to catch up with.
     fn select_held_cut(
@@ -656,7 +657,7 @@ impl<'a> Plan<'a> {
             offered.retain(|_, count| *count > liars);
         } else {
             // A Byzantine replica can book a different cut at each honest one, and then claim to
-            // hold the newest. So no claim may win every time.
+            // hold the newest. So choose the cut of the replica that has had the fewest turns.
             let (own, begun) = (self.own, self.coverage.as_ref().map(epoch_of));
             let next = self
                 .peers

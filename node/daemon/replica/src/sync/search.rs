@@ -4,7 +4,8 @@
 //! chunks. [`super::plan`] chooses these requests. Each chunk is verified and written at once, so a
 //! state of any size takes only a few megabytes of memory.
 //!
-//! After the accounts and objects, the search fetches each outbox's [`Backlog`].
+//! After the accounts and objects, the search fetches each outbox's [`Backlog`], the credits that
+//! its destination has not consumed.
 //!
 //! After a crash, the next search reuses the file if the file has all chunks or a replica still
 //! serves the same cut. The file is verified like data from peers.
@@ -29,8 +30,8 @@ use tracing::{info, warn};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum number of rounds in which all replicas are asked for one stretch of credits. The rounds
-/// are a second apart.
+/// Maximum number of rounds in which all replicas are asked for one [`Stretch`] of credits. The
+/// rounds are a second apart.
 const CREDITS_ROUNDS: usize = 10;
 
 const TICK: Duration = Duration::from_millis(25);
@@ -231,6 +232,7 @@ impl Search {
         Ok(Some(Writer::begin(file, plan.succession().hand_overs(), manifest)?))
     }
 
+    /// Appends the outboxes and their unconsumed credits to the file, and ends it.
     async fn finish(
         &self,
         manifest: &Manifest,
@@ -380,9 +382,9 @@ impl Search {
     }
 }
 
-/// Returns how many replicas may lie about credits. A seat that leaves credits out can never
-/// deliver them, so it allows for as many liars as the shard is safe with. Other nodes deliver no
-/// credits, and may know too few replicas for that.
+/// Returns how many replicas may lie about credits. A replica with a seat could never deliver
+/// credits that it has left out, so it assumes the most Byzantine replicas with which the shard
+/// stays safe. Other nodes deliver no credits, and may know too few replicas for that assumption.
 fn liars_assumed(committee: &Committee, is_for_seat: bool) -> usize {
     if is_for_seat { committee.liars_max() } else { committee.liars() }
 }
@@ -395,10 +397,10 @@ fn confirmations_needed(liars: usize, connected: usize, is_for_seat: bool) -> us
     if is_for_seat { needed } else { needed.min(connected.max(1)) }
 }
 
-/// Chooses how many credits of an outbox count as consumed: the lower median of the `claims`, but
-/// no more than `needed` replicas confirm. Returns `None` if there is no claim, or if fewer than
-/// `needed` replicas have answered. There can be more `answers` than claims, because a replica that
-/// is behind may not know the outbox yet.
+/// Chooses how many credits of an outbox count as consumed: the lower median of the `claims`,
+/// capped at the highest number that `needed` replicas confirm. Returns `None` if there is no
+/// claim, or if fewer than `needed` replicas have answered. There can be more `answers` than
+/// claims, because a replica that is behind may not know the outbox yet.
 fn believed_consumed(mut claims: Vec<u64>, answers: usize, needed: usize) -> Option<u64> {
     claims.sort_unstable();
     let median = *claims.get(claims.len().saturating_sub(1) / 2)?;

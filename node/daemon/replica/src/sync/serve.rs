@@ -22,7 +22,7 @@ use smt_types::{Bounded, Epoch};
 use std::thread::{Builder, JoinHandle};
 
 /// If no cut is decided for this many microseconds, and for at least two epochs, the shard counts
-/// as stalled. The newest cut is then held instead of the booked cut.
+/// as stalled.
 const STALL_US: u64 = 2_000_000;
 
 const AHEAD_MAX: u64 = 16;
@@ -125,6 +125,7 @@ impl StateServer {
         self.released.iter().map(|(epoch, _)| *epoch).chain(held).min()
     }
 
+    /// Releases the held cut when its time is over, and holds the booked cut once it is due.
     pub(crate) fn update_hold(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
         self.offer(replica, now);
         // No cut can be held while the next one is being executed.

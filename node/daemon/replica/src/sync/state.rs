@@ -21,7 +21,8 @@ pub struct ShardState {
     pub manifest: Manifest,
     /// The ledger with the accounts and objects.
     pub ledger: ShardLedger,
-    /// The outboxes, each with the position in the file at which its parcels begin.
+    /// The outboxes, each with the position in the file at which its
+    /// [parcels](smt_types::credit::Parcel) begin.
     outboxes: Vec<(Outbox, u64)>,
     file: PathBuf,
     /// The shard's hand-overs from genesis on.
@@ -143,7 +144,6 @@ impl ShardState {
             (Assembly::new(manifest), Vec::new(), None::<Backlog>);
         loop {
             let count = reader.count();
-            // A file that stops before its `End` record is torn.
             let torn = FileError::Torn { file: file.to_owned(), bytes: reader.at() };
             match reader.part()?.ok_or(torn)? {
                 Part::Chunk(chunk) if backlog.is_none() => {
@@ -160,7 +160,6 @@ impl ShardState {
                 Part::Parcels(stretch) => {
                     backlog.as_mut().ok_or_else(order)?.take(&stretch).map_err(refused)?
                 }
-                // `End` has the number of records before it, and must be the last record.
                 Part::End(before) if before == count && reader.part()?.is_none() => break,
                 _ => return Err(order()),
             }

@@ -25,28 +25,26 @@ const ASK_BYTES_MAX: usize = 16 << 10;
 /// A request to a replica about its shard's state.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Ask {
-    /// Requests the replica's progress and its held cut. The answer is `Standing`.
+    /// Requests the replica's progress and its held cut.
     Standing,
-    /// Asks the replica to hold the future cut of this epoch. The answer is `Standing`.
+    /// Asks the replica to hold the future cut of this epoch.
     Hold(Epoch),
-    /// Requests the manifest of the held cut's snapshot. The answer is `Manifest`.
+    /// Requests the manifest of the held cut's snapshot.
     Manifest(Epoch),
-    /// Requests the held cut's accounts or objects around a key path. The answer is `Chunk`.
+    /// Requests the held cut's accounts or objects around a key path.
     Chunk(Epoch, Tree, [u8; PATH_BYTES]),
     /// Requests, for each outbox, the number of consumed credits and the newest header that records
-    /// a change of the outbox. The answer is `Outboxes`.
+    /// a change of the outbox.
     Outboxes,
     /// Carries a query of the consensus protocol, such as for a missing batch or for hand-overs.
-    /// Followers use it because they cannot send protocol messages. The answer is `Messages`.
+    /// Followers use it because they cannot send protocol messages.
     Follow(message::Ask),
-    /// Requests the credits to a shard between two credit numbers, beginning with the newest. The
-    /// answer is `Parcels`.
+    /// Requests the credits to a shard between two credit numbers, beginning with the newest.
     Parcels(ShardAddress, u64, u64),
     /// Requests the decided cuts from a position on. The replica waits a while if it has none yet.
-    /// The answer is `Cuts`.
     Cuts(Position),
     /// Requests an archive [segment](smt_archive::Segment) with the newest epochs of this span that
-    /// the replica has. With an offset, it requests the rest of a segment. The answer is `Segment`.
+    /// the replica has. With an offset, it requests the rest of a segment.
     Segment(Span, Option<u64>),
 }
 

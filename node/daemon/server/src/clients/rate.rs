@@ -60,7 +60,8 @@ impl RateLimit {
     }
 }
 
-/// `IpNet::default()` is the key of the shared bucket.
+/// Returns the key of `network`'s bucket. If the table is full, that is `IpNet::default()`, the
+/// shared bucket's key.
 fn key(buckets: &mut HashMap<IpNet, Instant>, network: IpNet, now: Instant) -> IpNet {
     let has_room =
         |buckets: &HashMap<_, _>| buckets.len() < BUCKETS_MAX || buckets.contains_key(&network);

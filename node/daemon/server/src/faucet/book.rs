@@ -159,6 +159,7 @@ impl Book {
         Err(RpcError::new(ErrorKind::FaucetDrained, text).with("left", left))
     }
 
+    /// Checks that a request fits into today's limits for its client and for all clients.
     fn check_day(
         &self,
         allowance: &Allowance,

@@ -137,8 +137,8 @@ impl FaucetService {
         }
     }
 
-    /// A development faucet reads the current state of its account. A limited faucet reads the
-    /// newest cut, and fails if that cut is stale.
+    /// Reads the faucet's account. A development faucet uses the current state. A limited faucet
+    /// uses the newest cut, and fails if that cut is stale.
     async fn account(&self, purse: &Purse) -> Result<AccountState, RpcError> {
         let (address, is_live) = (purse.address(), purse.is_development());
         if !is_live {
@@ -159,8 +159,8 @@ impl FaucetService {
     }
 }
 
-/// An error after signing is never retryable, because sending the same request again would ask for
-/// a second payment.
+/// Makes an error after signing permanent, because sending the same request again would ask for a
+/// second payment.
 fn after_signing(id: PaymentId, error: RpcError) -> RpcError {
     if !error.retryable {
         return RpcError {

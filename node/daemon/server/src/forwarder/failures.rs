@@ -5,8 +5,8 @@
 
 use smt_api::error::{ErrorKind, RpcError};
 
-/// Returns whether a client may give up after `error`. A liar chooses the kind and the flag
-/// independently, and clients act on both.
+/// Returns whether a client may give up after `error`. A Byzantine replica can set the error's kind
+/// and its `retryable` flag independently, and clients act on both.
 pub(crate) fn is_permanent(error: &RpcError) -> bool {
     !error.retryable || !error.kind.retryable()
 }
@@ -15,8 +15,8 @@ pub(super) fn count_agreeing(errors: &[RpcError], error: &RpcError) -> usize {
     errors.iter().filter(|other| agreed_part(other) == agreed_part(error)).count()
 }
 
-/// Returns whether so many of `errors` agree with `error` that no further replica need be asked. It
-/// takes `one_honest` to delay a client, and also more than `liars` to make it give up.
+/// Returns whether so many of `errors` agree with `error` that no further replica need be asked.
+/// That takes `one_honest` agreeing errors, and for a permanent error also more than `liars`.
 pub(super) fn is_confirmed(
     errors: &[RpcError],
     error: &RpcError,

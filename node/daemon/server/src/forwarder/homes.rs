@@ -2,7 +2,7 @@
 //! not reveal the *home*, the shard that processes the payment or operation.
 //!
 //! In a network of up to 243 shards, a node asks all shards. In a larger network, it asks only the
-//! shards of its district.
+//! shards of its [`district`].
 //!
 //! A search that covers only a district can miss a payment. The client then gets
 //! `unknown_transaction` and submits the same payment again, which is always safe.

@@ -61,8 +61,8 @@ impl Preference {
         self.preferred.insert(shard, replica);
     }
 
-    /// Records that the client gets the answer of `replica`, which `next` follows in the committee.
-    /// A replica at which a repeated call succeeds becomes the preferred one.
+    /// Records that the client gets the answer of `replica`. `next` is the committee's next
+    /// replica. A replica at which a repeated call succeeds becomes the preferred one.
     pub(super) fn record(
         &mut self,
         shard: ShardAddress,

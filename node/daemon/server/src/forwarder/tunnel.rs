@@ -31,9 +31,10 @@ use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, timeout_at};
 
-/// The memory that the calls of this node's clients share at a replica, in bytes. All but the last
-/// reserve, which is a quarter, fits into what the replica grants to one node. Beyond that, the
-/// replica ends the calls of the busiest clients, so the reserve does not stay full.
+/// The memory that the calls of this node's clients share at a replica, in bytes. Three quarters of
+/// it fit into what the replica grants to one node, and the rest is the last reserve of [`Memory`].
+/// Beyond its grant, the replica ends the calls of the busiest clients, so the reserve does not
+/// stay full.
 const MEMORY_BYTES: usize = 32 << 20;
 
 /// The maximum number of queries that one IPv4 address or IPv6 /48 can have running at a replica.
@@ -84,7 +85,8 @@ impl Tunnel {
     pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Tunnel {
         let (calls, queued) = mpsc::unbounded_channel();
         handle.spawn(run(handle.swarm().clone(), peer, queued));
-        // The 0 replaces the connections' guarantees by a reserve for clients that hold little.
+        // With 0 connections, `Memory` keeps a reserve for clients that hold little, instead of a
+        // guarantee per connection.
         let memory = Memory::new(MEMORY_BYTES, 0);
         Tunnel { calls, own: Share::of(&memory), memory, permits: Mutex::default() }
     }

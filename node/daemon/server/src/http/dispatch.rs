@@ -471,6 +471,8 @@ impl Dispatcher {
         (Some(uncharged_reply(envelope(&id, Err(error)))), None)
     }
 
+    /// Answers the methods that the endpoint implements itself, and passes all others to the back
+    /// end.
     fn route<'a>(
         &'a self,
         spec: &'static MethodSpec,
@@ -493,8 +495,6 @@ impl Dispatcher {
                         (request.topic, request.patches.unwrap_or_default());
                     let (memory, outlet) =
                         (caller.client.memory.clone(), subscriptions.outlet.clone());
-                    // The connection's `outlet` is a lock that keeps answers together if they
-                    // change together.
                     let (sink, source) =
                         EventSink::new(self.config.subscription_queue_max, memory, outlet);
                     if let Err(error) = self.handler.subscribe(request, sink).await {

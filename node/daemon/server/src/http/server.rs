@@ -214,6 +214,7 @@ impl Drop for Peer {
     }
 }
 
+/// Accepts connections until the server stops, and spawns a task for each.
 async fn accept(
     listener: tokio::net::TcpListener,
     shared: Arc<Shared>,
@@ -406,8 +407,9 @@ async fn handle(
     let config = &peer.shared.dispatcher.config;
     let checked = origin::check(request.headers(), request.uri().path(), config);
     let origin = request.headers().get(header::ORIGIN).cloned();
-    // `OPTIONS` is a browser's preflight. A refused page gets it and the CORS headers too, because
-    // the browser would otherwise hide the refusal from it. The refusal is all that it can read.
+    // `OPTIONS` is a browser's preflight. A refused page also gets the preflight response and the
+    // CORS headers, because the browser would otherwise hide the refusal from the page. The page
+    // can read nothing else.
     let mut response = if request.method() == Method::OPTIONS && origin.is_some() {
         let mut response = Response::new(Body::empty());
         *response.status_mut() = StatusCode::NO_CONTENT;

@@ -49,7 +49,7 @@ impl Wills {
     }
 }
 
-/// A will is checked at deposit time, because the client will be gone when it is submitted.
+/// Checks a will when it is deposited, because the client will be gone when it is submitted.
 fn check(
     SignedOperation { operation, signature }: &SignedOperation,
     realm: &Realm,

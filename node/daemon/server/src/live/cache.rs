@@ -2,7 +2,7 @@
 //! inputs are unchanged.
 //!
 //! Writes never invalidate the cache. Instead, the code that looks an answer up passes in the
-//! shard's change log. A cached answer is used only if none of the keys that its getter read has
+//! shard's [`ChangeLog`]. A cached answer is used only if none of the keys that its getter read has
 //! changed since the getter ran. So it is exactly the answer that running the getter again would
 //! give.
 //!
@@ -52,9 +52,6 @@ impl Cache {
 
     /// Returns the cached answer if it is still valid at the end of `change_log`. Returns `None` if
     /// validating it would mean checking more than `keys_max` changed keys.
-    ///
-    /// A logged-in caller can also use the answer cached for the same query without a caller,
-    /// unless the getter has read its caller's address.
     pub(crate) fn get(
         &self,
         query: &Query,

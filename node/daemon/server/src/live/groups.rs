@@ -1,7 +1,8 @@
 //! Groups the subscriptions of one connection to the getters of one object, so that their answers
 //! are sent together and come from the same state.
 //!
-//! A state is identified by the ordinal of the last operation that has run.
+//! A state is identified by the [ordinal](smt_types::log::ordinal) of the last operation that has
+//! run.
 
 use super::Query;
 use super::wakeups::Probe;
@@ -71,8 +72,8 @@ impl Run {
 pub(crate) struct SubscriberGuard<'a>(&'a Groups, pub(crate) Arc<Subscriber>);
 
 impl Groups {
-    /// If the group is new, this calls `start`, which must spawn the task that sends the group's
-    /// answers.
+    /// Adds a subscriber to its connection's group for the object. For a new group, this calls
+    /// `start`, which must spawn the task that sends the group's answers.
     pub(crate) fn join(
         &self,
         query: Query,

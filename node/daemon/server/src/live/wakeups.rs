@@ -1,6 +1,6 @@
 //! Wakes the tasks that wait for a change of certain keys in one shard.
 //!
-//! A [feed](crate::feeds) passes in the shard's change log.
+//! A [feed](crate::feeds) passes in the shard's [`ChangeLog`].
 //!
 //! An index leads from a changed key to the waiters that may be affected: those that have read this
 //! key, and those that have read any range of the same object. Only these waiters are checked, each

@@ -1,7 +1,5 @@
 //! Lets all subscribers of the same getter and arguments share one [`Watch`].
 //!
-//! The watch's memory and CPU time are charged to the oldest watcher whose limits allow it.
-//!
 //! A watcher that has logged in first joins the anonymous watch, which runs the getter without a
 //! caller. If the getter turns out to read its caller's address, its answer may differ between
 //! callers. Then the logged-in watchers are dismissed, and each moves to a watch for its own
@@ -46,7 +44,7 @@ pub(crate) struct Watcher<'a> {
 }
 
 impl Watches {
-    /// Adds `member` to the watch of `query`, creating the watch if necessary. A watcher with a
+    /// Adds `subscriber` to the watch of `query`, creating the watch if necessary. A watcher with a
     /// login that joins an anonymous watch passes `dismissal`, which fires if it has to leave.
     pub(crate) fn join(
         &self,
@@ -93,7 +91,8 @@ impl Watchers {
 }
 
 impl Watch {
-    /// Returns a number above those of all current watchers, which the next one gets.
+    /// Returns the number that the next watcher will get, which is above all current watchers'
+    /// numbers.
     pub(crate) fn issued(&self) -> u64 {
         lock(&self.watchers).issued
     }

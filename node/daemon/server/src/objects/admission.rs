@@ -1,4 +1,5 @@
-//! Passes clients' operations to the core, and keeps guests from wasting a sponsor's gas.
+//! Passes clients' operations to the core, and keeps [guests](Role::Guest) from wasting the gas of
+//! an object that [sponsors](smt_types::gas) their calls.
 //!
 //! All guests of a sponsor share one allowance of gas, which refills at a fixed rate. Anybody can
 //! be a guest, and the sponsor pays even if the call fails.
@@ -45,8 +46,8 @@ struct Guest {
 }
 
 enum Step {
-    /// The call must wait until the earlier calls in its lane have run, or until its object's
-    /// upgrade has ended.
+    /// The call must wait until the earlier calls in its [lane](smt_types::operation::LaneId) have
+    /// run, or until its object's upgrade has ended.
     Wait,
     /// The call needs a trial, on top of the writes of this sponsor's admitted calls.
     Try(Address),
@@ -158,8 +159,8 @@ impl Admission {
         }
     }
 
-    /// Returns `None` unless the caller is a guest. The funds are computed at the time that the
-    /// core would use.
+    /// Returns the funds that would pay for a guest's call, or `None` if the caller is no guest.
+    /// They are computed for the time that the core would use.
     fn guests_funds(&self, live: &LiveObjects, operation: &Operation) -> Option<Funds> {
         let agreed_us = self.node.handle.pulse().cut_us.max(live.time_us());
         let funds =

@@ -100,7 +100,7 @@ pub(crate) fn answer_of(
     })
 }
 
-/// An operation that ran at `ordinal` and failed has used its seq.
+/// Returns the error for an operation that ran at `ordinal` and failed, which has used its seq.
 pub(super) fn failed(failure: &Failure, ordinal: u64) -> RpcError {
     of_failure(failure).with("ordinal", ordinal)
 }

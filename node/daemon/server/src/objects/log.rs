@@ -28,7 +28,8 @@ const SCAN_BYTES: u64 = 4 << 20;
 pub(super) struct Log {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) hrp: Hrp,
-    /// The log's current term, to which the entries after the newest cut belong.
+    /// The current sequencer's [term](smt_types::log), to which the entries after the newest cut
+    /// belong.
     pub(super) newest: Epoch,
 }
 
@@ -45,7 +46,7 @@ impl Log {
         Some((stored::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
     }
 
-    /// Returns the operation at `ordinal`. If `object` is given, returns the operation from that
+    /// Returns the operation at [`ordinal`]. If `object` is given, returns the operation from that
     /// object's point of view, or `None` if it did not call that object.
     pub(super) fn operation_at(
         &self,

@@ -20,7 +20,7 @@ use smt_types::{Address, Amount, OperationId, PaymentId, ShardAddress};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// What became of a step in the shard of its recipient.
+/// What became of a step (a payment, message or reply) in its recipient's shard.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Outcome {
     /// The ordinal and the method of the operation. A payment to a key has none.
@@ -66,21 +66,23 @@ impl Tracer {
             for SentStep { mut step, reply, is_awaited } in level {
                 let own = found.remove(&step.id.0);
                 let of_reply = reply.as_ref().and_then(|reply| found.remove(&reply.id.0));
-                // The network refuses some messages without running them, so only their replies
-                // have their outcome.
+                // The network refuses some messages without running them, so only the reply reveals
+                // the refusal.
                 let brought = of_reply.as_ref().and_then(|outcome| outcome.brought.clone());
                 let has_refund = own.as_ref().is_some_and(|outcome| outcome.has_refund);
                 settle(&mut step, own, &mut next);
                 (step.done, step.refusal) =
                     (step.done || of_reply.is_some(), brought.or(step.refusal));
-                // An answer that no method takes is not run, and so is no step.
+                // A reply without money or a refusal runs only if the sender has named a method for
+                // it. Otherwise it is no step.
                 let has_reply = step.done && (is_awaited || has_refund || step.refusal.is_some());
                 let parent = Some(step.id);
                 steps.push(step);
                 if let Some(reply) = reply.filter(|_| has_reply) {
                     let mut reply = TraceStep { parent, ..reply };
                     settle(&mut reply, of_reply, &mut next);
-                    // Without a method of its own, a reply takes effect even if its call fails.
+                    // If the sender has named no method, a reply takes effect even if its call
+                    // fails.
                     reply.refusal.take_if(|_| !is_awaited);
                     steps.push(reply);
                 }
@@ -168,7 +170,8 @@ impl Tracer {
     }
 }
 
-/// Returns the id of the operation that `id` has caused, or else takes `id` for an operation's own.
+/// Returns the id of the operation that the credit `id` has caused. If there is none, `id` is taken
+/// as an operation's id.
 pub(super) fn operation_id(reader: &dyn Reader, id: Hex32) -> OperationId {
     stored::caused_by(reader, &id.into()).unwrap_or(OperationId(smt_types::Digest(id.0)))
 }
@@ -224,7 +227,7 @@ fn sent_steps(node: &Node, Outputs { sent, awaited, .. }: &Outputs) -> Vec<SentS
             is_awaited: place.map(|place| awaited.remove(place)).is_some(),
         });
     }
-    // The rest are replies that the ledger has made up for payments to keys.
+    // The remaining awaited replies answer payments to keys, so the ledger generates them itself.
     begun.extend(awaited.iter().map(|(object, number, _)| SentStep {
         step: reply(PaymentId::of_message(object, *number), object),
         reply: None,

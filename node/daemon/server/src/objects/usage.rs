@@ -1,4 +1,5 @@
-//! Keeps one client from using up the gas that a sponsor provides for all guests.
+//! Keeps one client from using up the gas that a sponsor provides for all
+//! [guests](super::admission).
 //!
 //! The *headroom* is what is left of the guests' allowance, minus the cost of one call. A client's
 //! call is admitted only if the gas that this client has recently used is at most the headroom.
@@ -25,7 +26,7 @@ const ENTRIES_MAX: usize = 100_000;
 pub(super) struct Usage(HashMap<(Address, Party), (f64, Instant)>);
 
 impl Usage {
-    /// Each party's recent gas must be at most `headroom` times its
+    /// Returns whether each party's recent gas is at most `headroom` times its
     /// [weight](crate::clients::Payer::parties).
     pub(super) fn admits(
         &self,

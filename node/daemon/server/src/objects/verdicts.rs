@@ -1,5 +1,5 @@
-//! Serves `smt_getVerdict`: collects a quorum's signed findings of what became of a call that has a
-//! request id.
+//! Serves `smt_getVerdict`: collects a quorum's signed [`Finding`]s of what became of a call that
+//! has a request id.
 
 use super::{Objects, unordered};
 use crate::forwarder::{Forwarder, Request};
@@ -29,7 +29,8 @@ impl Objects {
             if call.expires_us > self.node.time_for_calls_us(&self.node.handle.live_objects()?) {
                 return Err(no_finding(NoFinding::Open));
             }
-            // A call expires only once a log entry is later, and an idle log has no new entries.
+            // A call expires only once a log entry has a later time. An idle log has none, so the
+            // confirmation adds one.
             self.confirm_refusal().await?;
             own = self.find(call).await;
         }

@@ -27,7 +27,7 @@ impl BatchRecord {
     }
 
     /// Selects a quorum of applied records for the payment at `index`, preferring those with the
-    /// earliest open epochs.
+    /// earliest [open epochs](Applied::open_epoch).
     fn select_quorum(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
         let mut parts: Vec<&Applied> =
             self.applied.iter().filter(|applied| applied.bits.get(index)).collect();

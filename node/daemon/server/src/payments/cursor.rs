@@ -19,8 +19,8 @@ use smt_types::{Address, Canonical as _, Digest, Epoch, Genesis, ShardAddress};
 use std::cmp::Ordering;
 use std::fmt;
 
-/// A cursor belongs to another chain of headers if it is ahead of a node that is up to date by more
-/// than this many epochs, and also by more than `LAG_MS_MAX`.
+/// If a cursor is ahead of an up-to-date node by more than this many epochs and more than
+/// `LAG_MS_MAX`, it belongs to another chain of headers.
 const LAG_EPOCHS_MAX: u64 = 10;
 const LAG_MS_MAX: u64 = 60_000;
 
@@ -84,8 +84,8 @@ fn header_tag(Digest(digest): Digest) -> [u8; 16] {
 }
 
 impl Cursor {
-    /// Creates a cursor of the history of `account`, or with `None` of the rows of `shard`.
-    /// `header` is the digest of the header of the position's epoch.
+    /// Creates a cursor into the history of `account` or, if that is `None`, into the rows of
+    /// `shard`. `header` is the digest of the header of the position's epoch.
     pub(super) fn new(
         generation: usize,
         shard: ShardAddress,
@@ -97,8 +97,8 @@ impl Cursor {
         Cursor { generation, position, shard, account, header }
     }
 
-    /// Parses the parameter `name`, and checks that it is a cursor of this network or an ancestor,
-    /// and of the history of `account`, or with `None` of the rows of a shard.
+    /// Parses the parameter `name` as a cursor of this network or one before a restart. It must
+    /// point into the history of `account` or, if that is `None`, into a shard's rows.
     ///
     /// # Errors
     /// `invalid_params` if it belongs to another list. `undone` if a restart has abandoned its
@@ -138,7 +138,8 @@ impl Cursor {
         Some(Cursor { generation, position, shard, account, header })
     }
 
-    /// Returns whether the cursor can lie in the kept history of its network `old`.
+    /// Returns whether the cursor can lie in the part of its network `old` that the restart has
+    /// kept.
     fn is_kept_by(&self, old: &Ancestor) -> bool {
         let end = old.end_of(self.shard).filter(|(shard, _)| *shard == self.shard);
         end.is_some_and(|(_, last)| match self.position.epoch.cmp(&last.epoch.0) {

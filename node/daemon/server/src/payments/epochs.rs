@@ -87,8 +87,8 @@ pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<Epoch
     })
 }
 
-/// Returns a page without rows, with the first cursor of each shard within `triangle` that the
-/// network had after this number of restarts.
+/// Returns a page without rows, with the first cursor of each shard within `triangle`. `generation`
+/// selects the network by its number of restarts.
 fn first_cursors(node: &Node, generation: usize, triangle: ShardAddress) -> EpochRows {
     let own = node.handle.lineage.generation(generation);
     let first = triangle.shards(own.shard.level()).map(|shard| {
@@ -141,6 +141,7 @@ async fn until_certified(node: &Node, epoch: u64) -> u64 {
     }
 }
 
+/// Reads one page of rows from `span`, omitting the first `skip` rows of its first epoch.
 fn read(
     past: &Past,
     genesis: &Genesis,

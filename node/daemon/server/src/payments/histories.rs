@@ -3,10 +3,10 @@
 //!
 //! Each entry of a history is one payment. Its [`Position`] consists of the epoch, the direction
 //! (outgoing first) and a number. In the store, its key is the account's address and that position.
-//! Elsewhere in this file, epochs are running numbers, so a page crosses restarts like any epoch.
+//! Elsewhere in this file, epochs are [running numbers](Lineage), which continue across restarts.
 //!
-//! A history is *whole* if it reaches back to the network's founding. A client never gets to the
-//! beginning of any other without the error `pruned`, unless it has asked for a part.
+//! A history is *whole* if it reaches back to the first genesis. Otherwise a client that reads to
+//! its beginning gets the error `pruned`, unless it has asked only for the kept part.
 
 use super::accounts::Accounts;
 use super::cursor::{Cursor, Position};
@@ -150,7 +150,8 @@ impl Accounts {
         }
         let (next, is_oldest) = match order {
             Order::Ascending => (page.stop.or(Some(end)), matches!(start, Start::Oldest)),
-            // Send the client on into the missing epochs, so that it gets an error there.
+            // If older epochs are missing, return a cursor into them, so that the client's next
+            // request fails.
             Order::Descending => {
                 (page.stop.or((!is_whole).then(|| Position::before(first))), page.stop.is_none())
             }

@@ -42,10 +42,10 @@ enum Known {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Search {
-    /// So many replicas of each shard that most are honest. No liar can then hide or invent
+    /// Ask so many replicas of each shard that most are honest. No liar can then hide or invent
     /// progress, but a payment that only a few replicas know is not found.
     EachShard,
-    /// One replica of each shard. If that search ends with the error `pruned`, every connected
+    /// Ask one replica of each shard. If that search ends with the error `pruned`, every connected
     /// replica is asked too, because some may keep more old epochs.
     EveryReplica,
 }

@@ -1,5 +1,5 @@
 //! Builds the [`Receipt`]s of final payments. For many payments of one batch, the batch and its
-//! applied records are read only once.
+//! [applied records](smt_types::vote::Applied) are read only once.
 //!
 //! A client also needs the hand-overs that lead from the genesis committee to the committee that
 //! signed. Within the node and between replicas, receipts omit them. They are added when a receipt

@@ -76,8 +76,8 @@ impl Records {
             if running < first {
                 return Err(self.node.pruned_before("the entry was deleted here", first));
             }
-            // Before a split, a payer of another shard may have shared this one. The entry is then
-            // a signed payment.
+            // Before a restart split this shard, the payer may have lived in it too. The entry is
+            // then a signed payment, not a credit.
             let is_money = |record: &Record| !matches!(record, Record::Operation(_));
             if running <= self.node.running(Epoch(0))
                 && let Some(old) = self.node.archived_receipt(Digest(params.id.0), is_money).await?

@@ -31,8 +31,8 @@ pub(crate) async fn get_requests(
     params: RequestsQuery,
 ) -> Result<Requests, RpcError> {
     let payer = node.address(&params.address)?;
-    // Read the seq and the ids in one step. Otherwise a wallet could sign a paid id at the next
-    // seq.
+    // Read the seq and the ids in one step. Otherwise a wallet could see a newer seq but miss that
+    // its id was paid, and pay again.
     let asked = node.ask(move |replica, disk| {
         let spent = params.ids.iter().map(|id| replica.spent(disk, &payer, id.0));
         (replica.ledger().account(&payer).unwrap_or_default(), spent.collect::<Vec<_>>())

@@ -1,9 +1,9 @@
 //! Finds the epoch in which a payer has used a seq, by a binary search of its history.
 //!
 //! Each step scans forward to the account's next own payment. That takes one read for each epoch in
-//! which the account has only received money, and any stranger can add such epochs. A request may
-//! read only so much. So long *stretches* of these epochs are remembered, and a repeated request
-//! continues where the last one has stopped.
+//! which the account has only received money, and any stranger can add such epochs. A request has a
+//! limited number of reads. So long *stretches* of these epochs are remembered, and a repeated
+//! request continues where the last one has stopped.
 
 use crate::lock;
 use smt_consensus::{Reader, stored};

@@ -213,6 +213,7 @@ impl Gateway {
         }
     }
 
+    /// Turns each payment's progress into its reply, optionally with a receipt.
     async fn build_replies(
         &self,
         ids_and_slots: &[(PaymentId, Slot)],

@@ -147,7 +147,8 @@ impl Mailboxes {
         let (mut running, mut held, mut timer) =
             (FuturesUnordered::new(), None, pin!(tokio::time::sleep(IDLE)));
         loop {
-            // Displaced calls are no longer charged, so they must be gone before new ones come.
+            // Calls that were aborted to make room are no longer charged, so they must be gone
+            // before new ones come.
             let has_displaced = running.len() > admitted.calls.len();
             tokio::select! {
                 Some((calls, reply)) = requests.recv(), if !has_displaced => {
@@ -195,7 +196,7 @@ impl Mailboxes {
         }
     }
 
-    /// Any failure of a forwarded call, even a panic or a timeout, becomes its answer.
+    /// Runs a forwarded call. Any failure, even a panic or a timeout, becomes its answer.
     async fn run(&self, call: Call, node: Party, is_guest: bool) -> Answer {
         let timeout = Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into());
         let remote = Arc::new(Remote {

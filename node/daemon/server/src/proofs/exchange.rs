@@ -1,8 +1,7 @@
 //! Moves recursive proofs between the prover processes that make them and the nodes that serve
 //! them.
 //!
-//! A [`TriangleProof`] is identified by the Merkle root over the headers that it proves. If a
-//! triangle has not changed, the same proof serves for several rounds.
+//! A [`TriangleProof`] is identified by the Merkle root over the headers that it proves.
 //!
 //! A prover may use any endpoint, which forwards its requests to a node inside the triangle. From
 //! there a proof spreads to the triangle's other nodes by polling. Each node lies in one triangle

@@ -151,8 +151,8 @@ impl Snapshots {
     }
 
     /// Returns the header that represents `shard` in `round`. Normally that is the newest certified
-    /// header known here whose stamp is not after the round's end. So a shard that has stopped is
-    /// represented by its last header.
+    /// header known here whose timestamp is not after the round's end. So a shard that has stopped
+    /// is represented by its last header.
     ///
     /// If a shard's stamps run far ahead of real time, they cannot be matched to rounds. The result
     /// is then the header that this replica has itself used for the round's summary.
@@ -284,8 +284,8 @@ impl Snapshots {
     /// Returns a shard's header of a round or an epoch.
     ///
     /// If the shard does not answer, other shards are asked for their copies: first the two others
-    /// of its smallest triangle, then the rest of its district, which may have exchanged credits
-    /// with it. One honest answer is enough, because headers are signed.
+    /// of its smallest triangle, then the rest of its [`district`], which may have exchanged
+    /// credits with it. One honest answer is enough, because headers are signed.
     pub(crate) async fn snapshot(
         &self,
         params: schema::SnapshotQuery,
@@ -424,8 +424,8 @@ impl Snapshots {
             .max_by_key(|snapshot| snapshot.epoch.0)
     }
 
-    /// For another shard, this asks that shard's replicas, because they learn of a new hand-over
-    /// first.
+    /// Returns a shard's hand-overs. For another shard, this asks its replicas, because they learn
+    /// of a new hand-over first.
     pub(crate) async fn hand_overs(
         &self,
         params: schema::HandOversQuery,

@@ -1,9 +1,8 @@
 //! Verifies and stores the recursive proofs that this node receives from provers and peers, so that
 //! it can serve them to clients and other provers.
 //!
-//! A node keeps proofs only of the triangles that contain its shard, from a `Step` up to the global
-//! proof of the whole network. The newest global proof and the proofs below it are saved in a file,
-//! so that they survive a restart.
+//! The newest global proof and the proofs below it are saved in a file, so that they survive a
+//! restart.
 //!
 //! [`Held`] keeps the proofs in memory, and decides which are worth keeping. This module adds the
 //! two checks that need verifying keys or the database: the proof must verify, and no header in it

@@ -2,7 +2,7 @@
 //!
 //! An [`Activity`] is collected on three levels, each of which caches its answer for half a second:
 //!
-//! 1. The node that the client calls asks one replica of each shard in its district.
+//! 1. The node that the client calls asks one replica of each shard in its [`district`].
 //! 2. That replica knows its shard's rates, operations and objects. It asks the rest of its
 //!    committee for recent payments.
 //! 3. Each of those replicas reports the payments for which it was the gateway, because only the
@@ -135,8 +135,8 @@ impl Monitor {
         })
     }
 
-    /// Summarises the shard's health, and its load in the last complete step. `evidence` is this
-    /// replica's count of proven misbehaviour in the committee.
+    /// Summarises the shard's health, and its load in the last complete interval of `STEP_US`.
+    /// `evidence` is this replica's count of proven misbehaviour in the committee.
     fn shard_status(&self, live: &LiveObjects, evidence: usize, now_us: u64) -> ShardStatus {
         let (recent, last_us) = (&self.node.handle.events.recent, now_us.saturating_sub(STEP_US));
         let operations = recent.operations().step(last_us);
@@ -225,8 +225,8 @@ impl Monitor {
         payments.collect()
     }
 
-    /// Only a payment's gateway knows how long it took to become final, so that is requested from
-    /// there.
+    /// Returns a payment's timing. Its time to finality is requested from its gateway, which alone
+    /// has measured it.
     pub(crate) async fn get_timing(&self, params: schema::ById) -> Result<Timing, RpcError> {
         let Some(position) = self.lookup.transaction(&params.id.into()).await?.batch else {
             return Ok(Timing::default());

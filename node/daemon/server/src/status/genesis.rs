@@ -1,5 +1,5 @@
 //! Serves `smt_getGenesis`. The size of a reply does not grow with the network: it lists the
-//! committees of only one district, and a long genesis file is sent in parts.
+//! committees of only one [`district`], and a long genesis file is sent in parts.
 
 use crate::node::Node;
 use crate::proofs::store::ProofStore;

@@ -67,8 +67,8 @@ fn hierarchy_age_s(node: &Node) -> Option<f64> {
     Some(seconds(node.view.clock.now().saturating_sub(end_us)))
 }
 
-/// Returns `None` if the core thread does not answer in time, so that a hung core does not block
-/// the other metrics.
+/// Queries the core thread's values. Returns `None` after a timeout, so that a hung core does not
+/// block the other metrics.
 async fn measure_core(node: &Node) -> Option<CoreSample> {
     let asked = Instant::now();
     let now = node.view.clock.now();

@@ -13,7 +13,7 @@ impl<T: Clone> CachedAnswer<T> {
         CachedAnswer(Mutex::new(None))
     }
 
-    /// Concurrent callers wait for one result of `make`.
+    /// Returns the cached answer, or else runs `make`. Concurrent callers share one run.
     pub(crate) async fn get(&self, make: impl Future<Output = T>) -> T {
         let mut last = self.0.lock().await;
         if let Some((_, answer)) = last.as_ref().filter(|(made, _)| made.elapsed() < AGE_MAX) {

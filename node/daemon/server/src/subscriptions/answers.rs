@@ -67,7 +67,8 @@ const WATCH_BYTES: usize = 2 << 10;
 const SUBSCRIBER_BYTES: usize = 1 << 10;
 
 struct GetterResult {
-    /// The ordinal of the last operation in the state that the getter has read.
+    /// The [ordinal](smt_types::log::ordinal) of the last operation in the state that the getter
+    /// has read.
     ordinal: u64,
     outcome: Result<Vec<u8>, RpcError>,
     reads: ReadSet,

@@ -152,8 +152,7 @@ async fn deliver(
 /// Returns the events to send for `known`, a list of headers in ascending order, and advances
 /// `next`, the next epoch to send.
 ///
-/// A missing epoch is reported as a gap once a header at least two epochs later is known. With
-/// `is_lost`, it is reported at once, because the missing headers will never arrive.
+/// With `is_lost`, a gap is reported at once, because the missing headers will never arrive.
 fn events_to_send(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
     let newest = known.last().map_or(0, |event| event.epoch.0);
     let mut events = Vec::new();

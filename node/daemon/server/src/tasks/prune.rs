@@ -59,7 +59,7 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         let written = written.get_or_insert_with(restore);
         let before = std::mem::replace(&mut counted, store.counters().bytes_written);
         written.add(decided, counted.saturating_sub(before));
-        // With 0, all epochs are kept.
+        // If `retained` is 0, all epochs are kept.
         let retained = retention.epochs(written, decided);
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
         // `horizon.whole` is the first epoch that is kept in full. The archive may still need
@@ -119,8 +119,8 @@ fn spare_needed_epochs(
 }
 
 /// Deletes the next slice of the rows before `horizon`, in one commit. Returns the number of rows,
-/// which is 0 if nothing is left to delete. If a cut has overtaken the slice, a later call deletes
-/// its rows instead.
+/// which is 0 if nothing is left to delete. If a new cut has made the slice outdated, a later call
+/// deletes its rows instead.
 ///
 /// # Errors
 /// [`StoreError`]. Nothing is deleted then.

@@ -61,8 +61,9 @@ impl Answers {
         }
     }
 
-    /// Sends the subscribers' answers in one common state, which is not older than the ordinal
-    /// `after`. Returns that state's ordinal, or `None` if the caller should try again.
+    /// Sends the subscribers' answers in one common state, which is not older than the
+    /// [ordinal](smt_types::log::ordinal) `after`. Returns that state's ordinal, or `None` if the
+    /// caller should try again.
     async fn send_together(
         &self,
         group: &Group,
