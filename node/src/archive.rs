@@ -5,8 +5,6 @@ mod audit;
 mod flags;
 mod prune;
 
-pub(crate) use audit::VerifyStatement;
-
 use clap::{Args, Subcommand};
 use flags::{Dates, Local, Pinned};
 use smt_archive::web::Mirror;
@@ -32,6 +30,7 @@ enum Action {
     Export(Export),
     Receipt(audit::MakeReceipt),
     Statement(audit::MakeStatement),
+    VerifyStatement(audit::VerifyStatement),
 }
 
 impl ArchiveCommand {
@@ -54,6 +53,7 @@ impl ArchiveCommand {
             }
             Action::Receipt(receipt) => receipt.run(),
             Action::Statement(statement) => statement.run(),
+            Action::VerifyStatement(verify) => verify.run(),
         }
     }
 }

@@ -9,7 +9,7 @@
 //! | [`join`], [`faucet`] | join a network through any endpoint; make the key of a test network's faucet |
 //! | [`admin`] | what a node operator does beside a node: `status`, `seat`, `db`, `config`, `log-level` |
 //! | [`archive`] | verify, copy, prune and export a shard's history; statements for auditors |
-//! | [`verify`] | verify a receipt or a statement |
+//! | [`verify`] | verify a receipt |
 //! | [`wallet`], [`object`] | payments; programs and shared objects |
 //! | [`network`], [`completions`] | names for networks; completions for shells |
 //! | [`explorer`] | writes the explorer as static files |

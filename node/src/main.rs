@@ -159,7 +159,7 @@ fn main() -> ExitCode {
         // `wallet send` can call an object, but the `object` commands import the wallet's module.
         // Passing that function in avoids an import cycle. Passing it in avoids an import cycle.
         Command::Wallet(wallet) => with_logging(log, || wallet.run(OBJECT_STEPS)),
-        Command::Verify(verify) => with_logging(log, || exit_code(verify.run())),
+        Command::Verify(verify) => with_logging(log, || verify.run()),
         Command::Network(network) => with_logging(log, || network.run()),
         Command::Explorer(explorer) => exit_code(explorer.run().map(|()| ExitCode::SUCCESS)),
         Command::Completions(completions) => {

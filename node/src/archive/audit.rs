@@ -1,6 +1,5 @@
-//! `smt-node archive receipt` and `statement`: extracts history receipts and
-//! [statements](Statement) from an archive. An auditor can then check them with `smt-node verify`,
-//! without that archive.
+//! `smt-node archive receipt`, `statement` and `verify-statement`: extracts history receipts and
+//! [statements](Statement) from an archive, which an auditor can then verify without that archive.
 
 use super::flags::{Dates, Local, Pinned, digest};
 use crate::wallet::commands::account_of;
@@ -13,7 +12,7 @@ use smt_archive::{ArchiveError, Cut, Folder, Span, receipt};
 use smt_base::output::say;
 use smt_base::table::columns;
 use smt_daemon::archive::folders::{
-    self, Moment, Progress, check_new, explain, generations, is_empty, moment, print,
+    Moment, Progress, check_new, explain, generations, is_empty, moment, print,
 };
 use smt_types::credit::Credit;
 use smt_types::proof::{Account, HistoryReceipt, Record};
@@ -196,54 +195,48 @@ impl MakeStatement {
     }
 }
 
-/// The flags of `smt-node verify` that apply only to a statement.
+/// Verify a statement offline, and print it.
+///
+/// The exit code is 1 unless every line is proven and none is left out. Give --account, --from and
+/// --to, because a statement of another account or of a shorter period is valid too.
 #[derive(Debug, Args)]
-pub(crate) struct VerifyStatement {
+pub(super) struct VerifyStatement {
+    /// The statement
+    file: PathBuf,
+    #[command(flatten)]
+    pinned: Pinned,
     /// Fail unless the statement is of this account
     #[arg(long, value_name = "NAME|ADDRESS")]
     account: Option<String>,
+    #[command(flatten)]
+    wallet: Wallet,
     /// Fail unless it begins exactly with this day in UTC, such as 2026-03-01, or at this time
     #[arg(long, value_name = "DATE", value_parser = moment)]
     from: Option<Moment>,
     /// Fail unless it ends exactly with this day in UTC, which is included, or at this time
     #[arg(long, value_name = "DATE", value_parser = moment)]
     to: Option<Moment>,
-    /// Print CSV, with the opening and the closing balance as the first and the last row
-    #[arg(long, conflicts_with = "json")]
-    csv: bool,
+    #[command(flatten)]
+    format: Format,
 }
 
 impl VerifyStatement {
-    pub(crate) fn is_given(&self) -> bool {
-        self.account.is_some() || self.from.is_some() || self.to.is_some() || self.csv
-    }
-
-    pub(crate) fn run(
-        &self,
-        file: &Path,
-        genesis_hash: Digest,
-        wallet_dir: Option<PathBuf>,
-        json: bool,
-    ) -> anyhow::Result<()> {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let file = &self.file;
         let read = std::fs::File::open(file).and_then(|mut file| Statement::read(&mut file));
         let statement = read.map_err(ArchiveError::file(file))?;
-        let known = folders::Pinned { genesis_hash }.check(&statement.genesis, &file.display())?;
+        let known = self.pinned.chosen().check(&statement.genesis, &file.display())?;
         let proven = statement.verify(&known).map_err(ArchiveError::invalid(file.display()))?;
-        self.check_scope(&statement, &proven, &Wallet { wallet_dir })?;
-        print(&report(statement.account, &proven, Format { json, csv: self.csv })?)
+        self.check_scope(&statement, &proven)?;
+        print(&report(statement.account, &proven, self.format)?)
     }
 
     /// Checks that a verified statement has the account and the period that the user expects.
-    fn check_scope(
-        &self,
-        statement: &Statement,
-        proven: &Parts<'_>,
-        wallet: &Wallet,
-    ) -> anyhow::Result<()> {
+    fn check_scope(&self, statement: &Statement, proven: &Parts<'_>) -> anyhow::Result<()> {
         let (first, last) = ends(&statement.parts)?;
         let ((oldest, _), (genesis, _)) = ends(proven)?;
         if let Some(text) = &self.account {
-            let wanted = wallet.account(text, genesis).context("--account")?;
+            let wanted = self.wallet.account(text, genesis).context("--account")?;
             ensure!(
                 statement.account == wanted,
                 "the statement is of {}, not of --account {text}",

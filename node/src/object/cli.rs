@@ -363,7 +363,7 @@ pub struct Call {
     #[arg(
         long,
         requires = "method",
-        conflicts_with_all = ["confirmed", "pay", "own_gas", "no_wait", "simulate"]
+        conflicts_with_all = ["confirmed", "pay", "own_gas", "no_wait", "simulate", "id", "again", "yes"]
     )]
     pub watch: bool,
     /// For payable methods: send this many base units with the call. If the object refuses the

@@ -15,6 +15,10 @@ use smt_wallet::phrase::ACCOUNT_MAX;
 use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
 
+/// The flags that read a private account. Each is listed as a conflict, because clap stops requiring
+/// `--private` for the others once a flag that conflicts with it is given.
+const PRIVATE_VIEW: [&str; 3] = ["private", "viewing_key", "timeout"];
+
 /// Manage keys, send payments and fetch receipts.
 ///
 /// On a development network, dev0 to dev9 name keys that need no passphrase. `smt-node dev` funds
@@ -185,10 +189,10 @@ pub struct Balance {
     #[arg(value_name = "NAME|ADDRESS", conflicts_with = "viewing_key")]
     pub accounts: Vec<String>,
     /// Add a token or a collection of inscriptions to your list
-    #[arg(long, value_name = "ADDRESS", conflicts_with = "private")]
+    #[arg(long, value_name = "ADDRESS", conflicts_with_all = PRIVATE_VIEW)]
     pub add_asset: Vec<String>,
     /// Take an asset off your list. You keep what you hold of it
-    #[arg(long, value_name = "ADDRESS", conflicts_with = "private")]
+    #[arg(long, value_name = "ADDRESS", conflicts_with_all = PRIVATE_VIEW)]
     pub remove_asset: Vec<String>,
     /// The flags for a private balance.
     #[command(flatten)]
@@ -358,11 +362,11 @@ pub struct History {
         long,
         default_value_t = 20,
         value_parser = clap::value_parser!(u32).range(1..=100),
-        conflicts_with = "private"
+        conflicts_with_all = PRIVATE_VIEW
     )]
     pub limit: u32,
     /// Show the next page. Give the cursor that was printed at the end of the previous page
-    #[arg(long, value_name = "CURSOR", conflicts_with = "private")]
+    #[arg(long, value_name = "CURSOR", conflicts_with_all = PRIVATE_VIEW)]
     pub before: Option<String>,
     /// The flags for private payments.
     #[command(flatten)]

@@ -17,7 +17,6 @@ mod restarted;
 pub(crate) use accounts::account_of;
 pub use context::ObjectSteps;
 pub(crate) use payments::pay;
-pub(crate) use proofs::trusted_network;
 pub use proofs::verify;
 
 use super::cli::{Action, Common, Sum, WalletCommand};

@@ -83,7 +83,7 @@ fn from_key_to_receipt() {
 
     // Keys.
     let (code, alice) =
-        home.run("wallet --json import --name alice --key-file - --passphrase-file pass", &seed);
+        home.run("wallet --json recover --name alice --key-file - --passphrase-file pass", &seed);
     assert_eq!((code, &alice["address"]), (0, &line["keys"][0]["address"]), "{alice}");
     let bob = text(&home.done("wallet --json new --name bob --passphrase-file pass")["address"]);
     assert_eq!(home.done("wallet --json list")["keys"].as_array().unwrap().len(), 2);
@@ -139,14 +139,14 @@ fn from_key_to_receipt() {
     let ended = process.pid();
     process.kill();
     let verify = format!("--genesis genesis.bin --genesis-hash {genesis}");
-    let shown = home.done(&format!("receipt --json verify receipt.bin {verify}"));
+    let shown = home.done(&format!("verify --json receipt.bin {verify}"));
     assert_eq!(
         (&shown["id"], &shown["amount"]),
         (&Value::from(id.as_str()), &Value::from("7")),
         "{shown}"
     );
     flip(&home.dir.path().join("receipt.bin"), &home.dir.path().join("flipped.bin"), 100);
-    home.refused(&format!("receipt --json verify flipped.bin {verify}"), 1, "receipt_refused");
+    home.refused(&format!("verify --json flipped.bin {verify}"), 1, "receipt_refused");
 
     // The wallet has kept the receipt.
     assert_eq!(home.done(&format!("wallet --json receipt {id}"))["amount"], "7");

@@ -293,8 +293,8 @@ def audit(net, load, calls, chance, balances, indexed):
     check_statements_and_pruning(net, postings, sums)
 
 
-def refuses(net, reason, *words, command="archive"):
-    done = net.attempt(command, *words)
+def refuses(net, reason, *words):
+    done = net.attempt("archive", *words)
     check(
         done.returncode == 1 and reason in done.stdout + done.stderr,
         f"{words[0]} fails with: {reason}",
@@ -321,11 +321,13 @@ def check_statement_scope_and_csv(net, name, statement, own):
     other = next(
         key.address(PREFIX) for key in net.payers if key.address(PREFIX) != statement["account"]
     )
-    refuses(net, "not of --account", name, "--account", other, command="verify")
+    refuses(net, "not of --account", "verify-statement", name, "--account", other)
     for flag in ("--from", "--to"):
         for moment in (own[0]["time"], "2999-01-01"):
-            refuses(net, f"does not match {flag}", name, flag, moment, command="verify")
-    first, *rows, last = csv.DictReader(net.smt("verify", name, "--csv").splitlines())
+            refuses(net, f"does not match {flag}", "verify-statement", name, flag, moment)
+    first, *rows, last = csv.DictReader(
+        net.smt("archive", "verify-statement", name, "--csv").splitlines()
+    )
     assert rows == [
         {key: value or "" for key, value in line.items()} for line in statement["lines"]
     ]
@@ -379,7 +381,7 @@ def check_statements_and_pruning(net, postings, sums):
     def statement(name):
         net.smt("archive", "statement", "all", address, "--from", begin, "--to", end, "--out", name)
         scope = ("--account", address, "--from", begin, "--to", end)
-        return json.loads(net.smt("verify", name, *scope, "--json"))
+        return json.loads(net.smt("archive", "verify-statement", name, *scope, "--json"))
 
     first, within = statement("first"), [row for row in own if begin <= row["time"] < end]
     check_statement_scope_and_csv(net, "first", first, own)

@@ -700,7 +700,7 @@ def statement(net, archive, address):
     """Makes an account's statement since the founding, and returns what an auditor verifies."""
     flags = f"--genesis-hash {net.hash} --from 2020-01-01"
     net.ada.run(f"smt-node archive statement {archive} {address} {flags} --out {address}")
-    return net.ada.json(f"smt-node verify {address} --account {address} {flags}")
+    return net.ada.json(f"smt-node archive verify-statement {address} --account {address} {flags}")
 
 
 def changes_in_each_language(net, address, after, count):

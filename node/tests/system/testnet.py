@@ -316,7 +316,7 @@ def late(net, options):
 
 def wire_versions():
     """Returns the oldest and the newest wire version of the program under test."""
-    show = [launcher.program(), "config", "show"]
+    show = [launcher.program(), "config"]
     newest = int(re.search(r"wire_version_max = (\d+)", launcher.run(*show))[1])
     oldest = next(
         version

@@ -66,7 +66,7 @@ pub fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
         [] => "the wallet has no key; create one with: smt-node wallet new".to_owned(),
         keys => {
             format!(
-                "the wallet has {} keys, so name one, for example with --from (see --help); \
+                "the wallet has {} keys, so name one (this command's --help says how); \
                  `smt-node wallet list` shows them",
                 keys.len()
             )

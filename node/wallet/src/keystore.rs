@@ -167,8 +167,8 @@ pub enum KeystoreError {
     NoPhrase(KeyName),
     /// The key has no seed for private payments, because it was not derived from a recovery phrase.
     #[error(
-        "key {0} was imported, so it has no private balance; use a key from `wallet new` or \
-         `wallet recover`"
+        "key {0} was imported, so it has no private balance; use a key with a recovery phrase, \
+         such as one from `wallet new`"
     )]
     OnlyPublic(KeyName),
     /// Argon2 failed, for example for lack of memory.

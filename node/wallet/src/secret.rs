@@ -269,7 +269,8 @@ fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError>
 fn open_secret(path: &Path) -> Result<(File, String), SecretError> {
     let name = path.display().to_string();
     // The user may have passed the secret itself instead of a path, so keep it out of error
-    // messages.
+    // messages. Neither a key nor a phrase contains a `/`, so a text with one is taken for a path
+    // and shown.
     let name = if name.contains('/') { &name } else { text::unless_secret(&name) };
     let fault = |source| SecretError::Read { from: name.to_owned(), source };
     if durable::foreign_mode(path).map_err(fault)? != 0 {

@@ -31,7 +31,8 @@ use smt_types::{
 };
 use std::collections::BTreeMap;
 
-/// The objects of a stopped shard.
+/// The objects of a stopped shard. A restart first [runs](Self::run) the rest of the log on them,
+/// then settles their messages and request ids, and finally [divides](Self::divide) them.
 #[derive(Debug)]
 pub struct Stopped {
     shard: ShardAddress,

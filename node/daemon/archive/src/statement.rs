@@ -37,9 +37,7 @@ use smt_types::credit::Credit;
 use smt_types::proof::{Record, slot_key};
 use smt_types::{Address, Amount, Canonical as _, Genesis, Seq, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::io::{self, Read};
-use std::path::Path;
 use std::sync::Arc;
 
 const MAGIC: &[u8] = b"smt statement 1\n";
@@ -310,16 +308,6 @@ impl Statement {
     #[must_use]
     pub fn to_file(&self) -> Vec<u8> {
         Frame::file_of(MAGIC, self)
-    }
-
-    /// Returns whether `path` is a regular file that begins like a statement of any version. A pipe
-    /// is not opened, because it could not be read again.
-    #[must_use]
-    pub fn is_in(path: &Path) -> bool {
-        let mut start = [0; "smt statement ".len()];
-        path.is_file()
-            && File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
-            && MAGIC.starts_with(&start)
     }
 
     /// Reads a statement file, without verifying it.

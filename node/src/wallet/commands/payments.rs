@@ -84,6 +84,8 @@ fn begin<'a>(
 pub(super) fn send_requested(context: &Context, mut flags: Send) -> Result<Report, Failure> {
     let request = WalletRequest::parse(flags.request.as_deref().unwrap_or_default())?;
     flags.once.id = request.signed_id().map(|id| id.to_string());
+    // `--again` asks for a new id, but the request's id is what ensures that it is paid only once.
+    // Clap rejects `--again` with `--id`, but does not see an id that comes from the request.
     if flags.once.id.is_some() && flags.once.again {
         let text = "this request has an id, so it cannot be paid again";
         return Err(Failure::text(Exit::Usage, "usage", text));

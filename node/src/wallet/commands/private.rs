@@ -213,8 +213,8 @@ impl Owner {
 
 fn seeds(keyring: &Keyring, payer: &Payer) -> Result<Seeds, Failure> {
     if payer.key_file.is_some() {
-        let text = "a key file can pay only in public; private money needs a key from `wallet \
-                    new` or `wallet recover` (--from NAME)";
+        let text = "a key file can pay only in public; private money needs a key with a \
+                    recovery phrase (--from NAME)";
         return Err(Failure::text(Exit::Usage, "no_private_key", text));
     }
     Owner { name: payer.from.clone(), passphrase: payer.passphrase.clone() }.seeds(keyring)

@@ -157,7 +157,7 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
 }
 
 /// Returns the network that the flags of `verify` name.
-pub(crate) fn trusted_network(flags: &VerifyReceipt) -> Result<smt_client::Network, Failure> {
+fn trusted_network(flags: &VerifyReceipt) -> Result<smt_client::Network, Failure> {
     Ok(match (&flags.genesis, flags.genesis_hash) {
         (Some(path), wanted) => {
             let (genesis, hash) =

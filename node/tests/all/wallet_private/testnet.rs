@@ -151,15 +151,8 @@ fn phrase_and_genesis_hash_restore_the_private_balance_and_pay_a_shop() {
 
     alice.done(&format!("receipt {id} --at {shop} --out receipt"));
     drop((follower, faucet, network));
-    let mut verify = smt(&[
-        "receipt",
-        "verify",
-        "receipt",
-        "--wallet-dir",
-        "wallet",
-        "--genesis-hash",
-        &hash.to_string(),
-    ]);
+    let mut verify =
+        smt(&["verify", "receipt", "--wallet-dir", "wallet", "--genesis-hash", &hash.to_string()]);
     let verified = output(verify.current_dir(&alice.dir)).unwrap();
     assert!(
         verified.contains(&format!("{} paid 250 to {shop}", paid["pool"].as_str().unwrap())),

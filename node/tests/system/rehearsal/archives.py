@@ -39,11 +39,10 @@ def verdicts(net, customers):
         "payments",
     )
     archive(joe, f"statement archive {customers.addresses[plan.ARCHIVED_SHARD]} --out statement")
-    verified = joe.run(f"smt-node verify statement --json --genesis-hash {net.genesis}")
     yield same(
         "its statement of a wallet ends with the wallet's balance",
         customers.balances[plan.ARCHIVED_SHARD],
-        int(json.loads(verified)["closing"]["balance"]),
+        int(json.loads(archive(joe, "verify-statement statement --json"))["closing"]["balance"]),
         "base units",
     )
 

@@ -207,7 +207,7 @@ class Recording:
         pinned = f"--genesis-hash {self.facts['genesis']}"
         home.run(f"archive statement archive {self.facts['alice']} --out statement {pinned}")
         home.run(f"archive receipt archive {self.facts['payment']} --out history-receipt {pinned}")
-        self.note(f"verify statement {pinned}", "verify history-receipt")
+        self.note(f"archive verify-statement statement {pinned}", "verify history-receipt")
         home.write("facts.json", json.dumps(self.facts, indent=1))
 
     STEPS = [

@@ -198,7 +198,7 @@ class Release:
             (
                 "statement",
                 (rb"\d+", b"99"),
-                f"verify statement --genesis-hash {self.facts['genesis']}",
+                f"archive verify-statement statement --genesis-hash {self.facts['genesis']}",
             ),
             ("account.proof", (b".", bytes([99])), "light verify account.proof"),
             ("net/network.toml", toml, run),

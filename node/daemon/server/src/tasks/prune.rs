@@ -1,5 +1,6 @@
-//! The background task that keeps a node's store from growing without bound. It deletes the epochs
-//! that are older than the configured [`Retention`], and data that no payment needs.
+//! The background task that prunes a node's store. It deletes the epochs that are older than the
+//! configured [`Retention`]. Without a limit it only thins old epochs: it deletes the records that
+//! no payment needs, so the store keeps growing.
 //!
 //! The task runs outside the core thread, and makes one pass per second. A pass deletes the rows
 //! before the [`Horizon`], in small slices of one commit each.
