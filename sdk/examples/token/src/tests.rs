@@ -109,12 +109,13 @@ impl Till {
 fn a_receiver_spends_tokens_in_the_call_that_accepts_them() {
     let till = object_at(2);
     for (next, gas, wanted) in
-        [(BOB, "", [70, 30, 0]), (SHOP, "6000000", [70, 0, 30]), (SHOP, "5000000", [70, 0, 0])]
+        [(BOB, "", [70, 30, 0]), (SHOP, "7000000", [70, 0, 30]), (SHOP, "5000000", [70, 0, 0])]
     {
         let mut gold = gold(100);
         gold.put(till, Local::<Till>::new(BOB));
         gold.at::<Till, _>(till, |till| till.by(BOB, |till| till.next = next));
-        gold.by(ANN, |gold| gold.transfer_and_call(till, 30, gas.into(), None)).unwrap();
+        gold.by(ANN, |gold| gold.transfer_and_call(till, 30, gas.into(), Some(10_000_000)))
+            .unwrap();
         assert_eq!((gold.deliver(), balances(&gold)), (vec![], wanted));
     }
 }
