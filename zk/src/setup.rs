@@ -207,10 +207,53 @@ mod tests {
     #![allow(clippy::arithmetic_side_effects, reason = "tests")]
     use super::*;
     use ark_circom::CircomReduction;
+    use ark_ff::PrimeField;
     use ark_groth16::Groth16;
+    use ark_groth16::r1cs_to_qap::R1CSToQAP;
+    use ark_poly::EvaluationDomain;
     use ark_relations::gr1cs::{
         ConstraintSynthesizer, ConstraintSystemRef, LinearCombination, Variable,
     };
+    use ark_relations::utils::matrix::Matrix;
+
+    /// ark-circom's reduction, with the points for the quotient as snarkjs has them. ark-circom's
+    /// own set-up leaves out the highest power of the secret, which no valid proof uses.
+    struct SnarkjsReduction;
+
+    impl R1CSToQAP for SnarkjsReduction {
+        fn instance_map_with_evaluation<F: PrimeField, D: EvaluationDomain<F>>(
+            cs: ConstraintSystemRef<F>,
+            t: &F,
+        ) -> Result<(Vec<F>, Vec<F>, Vec<F>, F, usize, usize), SynthesisError> {
+            CircomReduction::instance_map_with_evaluation::<F, D>(cs, t)
+        }
+
+        fn witness_map_from_matrices<F: PrimeField, D: EvaluationDomain<F>>(
+            matrices: &[Matrix<F>],
+            public: usize,
+            constraints: usize,
+            signals: &[F],
+        ) -> Result<Vec<F>, SynthesisError> {
+            CircomReduction::witness_map_from_matrices::<F, D>(
+                matrices,
+                public,
+                constraints,
+                signals,
+            )
+        }
+
+        fn h_query_scalars<F: PrimeField, D: EvaluationDomain<F>>(
+            power_max: usize,
+            t: F,
+            _: F,
+            per_delta: F,
+        ) -> Result<Vec<F>, SynthesisError> {
+            let mut scalars: Vec<F> =
+                (0..2 * (power_max as u64 + 1)).map(|power| per_delta * t.pow([power])).collect();
+            D::new(scalars.len()).unwrap().ifft_in_place(&mut scalars);
+            Ok(scalars.into_iter().skip(1).step_by(2).collect())
+        }
+    }
 
     /// The constraints as the library's set-up asks for them.
     struct Constraints<'a>(&'a R1cs);
@@ -253,7 +296,7 @@ mod tests {
         let [alpha, beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));
         let (g1, g2) = (G1Projective::generator(), G2Projective::generator());
         let circuit = Constraints(&r1cs);
-        let theirs = Groth16::<Bn254, CircomReduction>::generate_parameters_with_qap(
+        let theirs = Groth16::<Bn254, SnarkjsReduction>::generate_parameters_with_qap(
             circuit,
             alpha,
             beta,
