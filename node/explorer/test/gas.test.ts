@@ -203,7 +203,8 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
     const { object: sponsor, limits } = await call(url, "smt_nodeInfo");
     const alter = (message: string) => {
       const reply = JSON.parse(message);
-      if (reply.result?.sponsor) Object.assign(reply.result, { sponsor, waits_for_gas: true });
+      if (reply.result?.gas?.sponsor)
+        Object.assign(reply.result.gas, { sponsor, waits_for_gas: true });
       if (reply.result?.seats)
         reply.result.seats[0].approves = [(reply.result.announced = { budgets })];
       return JSON.stringify(reply);
