@@ -157,7 +157,7 @@ fn main() -> ExitCode {
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
         // `wallet send` can call an object, but the `object` commands import the wallet's module.
-        // Passing that function in avoids an import cycle. Passing it in avoids an import cycle.
+        // Passing that function in avoids an import cycle.
         Command::Wallet(wallet) => with_logging(log, || wallet.run(OBJECT_STEPS)),
         Command::Verify(verify) => with_logging(log, || verify.run()),
         Command::Network(network) => with_logging(log, || network.run()),

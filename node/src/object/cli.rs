@@ -363,7 +363,9 @@ pub struct Call {
     #[arg(
         long,
         requires = "method",
-        conflicts_with_all = ["confirmed", "pay", "own_gas", "no_wait", "simulate", "id", "again", "yes"]
+        conflicts_with_all = [
+            "confirmed", "pay", "own_gas", "no_wait", "simulate", "id", "again", "yes", "timeout"
+        ]
     )]
     pub watch: bool,
     /// For payable methods: send this many base units with the call. If the object refuses the

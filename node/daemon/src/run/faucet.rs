@@ -15,6 +15,8 @@ use zeroize::Zeroizing;
 
 /// Creates a file with a new key for a faucet. An existing file is not overwritten.
 pub fn create_key(file: &Path) -> anyhow::Result<SecretKey> {
+    // `read_key` takes this name for standard input, so it could never read the file.
+    ensure!(file != Path::new("-"), "a new key needs the name of a file, not -");
     ensure!(!file.exists(), "{} already exists and is not overwritten", file.display());
     let seed = Seed::generate()?;
     let text = Zeroizing::new(hex::encode(seed.as_bytes()));
