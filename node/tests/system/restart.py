@@ -290,7 +290,7 @@ class Aurora:
         """Step 5 of a planned restart."""
         with ThreadPoolExecutor(4) as pool:
             running = [operator for operator in self.operators if operator.shells]
-            list(pool.map(lambda operator: operator.run(command(page, "kill")), running))
+            list(pool.map(lambda operator: operator.run(command(page, "for lock")), running))
         for person in (self.ada, self.bob, self.eve, self.joe):
             person.kill()
         self.start(page, shards, is_planned=True)
