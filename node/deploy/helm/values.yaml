@@ -57,14 +57,14 @@ replicas:
   exempt: []
   settings: {}
   storage: 80Gi
-  retain: 35GiB
+  retain: 37GiB
   resources: {requests: {cpu: "1", memory: 4Gi}, limits: {memory: 16Gi}}
 
 followers:
   count: 0
   settings: {}
   storage: 80Gi
-  retain: 35GiB
+  retain: 37GiB
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 16Gi}}
 
 # A follower that also serves a test network's faucet.
@@ -73,7 +73,7 @@ faucet:
   secret: ""
   settings: {}
   storage: 80Gi
-  retain: 35GiB
+  retain: 37GiB
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 16Gi}}
 
 provers:
