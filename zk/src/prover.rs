@@ -120,6 +120,7 @@ pub fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveError> {
     let private = r1cs.signals.saturating_sub(r1cs.public);
     let points = [
         (key.a_query.len(), r1cs.signals),
+        (key.b_g1_query.len(), r1cs.signals),
         (key.b_g2_query.len(), r1cs.signals),
         (key.l_query.len(), private),
         (key.h_query.len(), domain),
@@ -357,7 +358,7 @@ mod tests {
             assert!(prover.verifier().verify(&compressed(&one), &public));
         }
 
-        let mut short = prover.key.clone();
+        let mut short = key;
         short.h_query.pop();
         let refused =
             Prover::new(prover.r1cs.clone(), WitnessProgram::new(program.to_vec()), short);

@@ -15,7 +15,7 @@ use crate::draft::Draft;
 use ark_bn254::{Bn254, Fr};
 use ark_circom::CircomReduction;
 use ark_ff::PrimeField as _;
-use ark_groth16::{Groth16, Proof, ProvingKey, prepare_verifying_key};
+use ark_groth16::{Groth16, PreparedVerifyingKey, Proof, ProvingKey, prepare_verifying_key};
 use ark_serialize::CanonicalDeserialize as _;
 use smt_object::zk::groth16::{Key, g1_bytes, g2_bytes};
 use smt_pool_program::{DEPTH, Transfer};
@@ -49,8 +49,11 @@ const INPUTS: [(&str, usize); 10] = [
 /// Proves transfers.
 pub struct Prover {
     r1cs: R1cs,
+    /// The same constraints in the form that ark-groth16 takes.
+    matrices: [Vec<Vec<(Fr, usize)>>; 3],
     program: WitnessProgram,
     key: ProvingKey<Bn254>,
+    prepared: PreparedVerifyingKey<Bn254>,
 }
 
 /// The key with which a pool verifies proofs.
@@ -127,11 +130,9 @@ impl Prover {
     fn new(key: ProvingKey<Bn254>, r1cs: R1cs) -> Result<Prover, ProverError> {
         VerifyingKey::read(VerifyingKey::new(key.vk.clone()).as_bytes())?;
         fits(&key, &r1cs)?;
-        if key.b_g1_query.len() != r1cs.signals {
-            return Err(ProveError::Key { got: key.b_g1_query.len(), want: r1cs.signals }.into());
-        }
         let program = WitnessProgram::new(include_bytes!("../built/transfer-16.wasm").to_vec());
-        Ok(Prover { r1cs, program, key })
+        let (matrices, prepared) = (r1cs.matrices(), prepare_verifying_key(&key.vk));
+        Ok(Prover { r1cs, matrices, program, key, prepared })
     }
 
     /// Returns the key that a pool needs to verify this prover's proofs.
@@ -168,7 +169,7 @@ impl Prover {
             &self.key,
             random_scalar()?,
             random_scalar()?,
-            &self.r1cs.matrices(),
+            &self.matrices,
             self.r1cs.public,
             self.r1cs.constraints(),
             &signals,
@@ -176,10 +177,9 @@ impl Prover {
         .map_err(ProveError::from)?;
         // Signal 0 is the constant 1.
         let public = signals.get(1..self.r1cs.public).unwrap_or_default();
-        let key = prepare_verifying_key(&self.key.vk);
         // Never return an invalid proof. If the proving key has been manipulated, such a proof
         // could leak the secret inputs.
-        if Groth16::<Bn254>::verify_proof(&key, &proof, public) != Ok(true) {
+        if Groth16::<Bn254>::verify_proof(&self.prepared, &proof, public) != Ok(true) {
             return Err(ProverError::FalseProof);
         }
         Ok(proof_bytes(&proof))
