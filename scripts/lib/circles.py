@@ -22,14 +22,13 @@ through `driver.rs` is refused.
 `imports.py` checks TypeScript and Python.
 """
 
-import os
 import re
 import sys
 import tempfile
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-BUILT = {"dist", "node_modules", "out", "target"}
+from links import ROOT, project_files
+
 
 NOISE = re.compile(
     r'//[^\n]*|/\*.*?\*/|b?r(#*)".*?"\1|b?"(?:\\.|[^"\\])*"|b?\'(?:\\.[^\']*|[^\\\'])\'', re.S
@@ -221,16 +220,9 @@ def check(folder, is_strict=True):
     return found
 
 
-def project_files(root=ROOT):
-    """The files in a folder, except those that are built or installed."""
-    for folder, folders, names in os.walk(root):
-        folders[:] = sorted(name for name in folders if name not in BUILT and name[0] != ".")
-        yield from (Path(folder, name) for name in sorted(names))
-
-
 def sources():
     """The `src` folders of all crates, whichever workspace they belong to."""
-    manifests = [file for file in project_files() if file.name == "Cargo.toml"]
+    manifests = [ROOT / file for file in project_files() if file.name == "Cargo.toml"]
     return [file.with_name("src") for file in manifests if "[package]" in file.read_text()]
 
 

@@ -18,7 +18,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from circles import ROOT, circle, project_files
+from circles import circle
+from links import ROOT, project_files
 
 SUFFIXES = (".ts", ".tsx", ".js", ".mjs")
 TYPES = r"type\b|\{(?:\s*type [\w ]+,?)+\s*\}"
@@ -62,9 +63,10 @@ def python(file, files):
             yield from [path for path in paths if path in files][:1]
 
 
-def check(root):
-    """A sentence for each circle among the files in a folder."""
-    files = {str(file) for file in project_files(root) if file.suffix in (*SUFFIXES, ".py")}
+def check(root, names):
+    """A sentence for each circle among these files in a folder, apart from the built ones."""
+    sources = (name for name in names if name.suffix in (*SUFFIXES, ".py"))
+    files = {str(root / name) for name in sources if "dist" not in name.parts}
     graph = {
         file: set((python if file.endswith(".py") else typescript)(file, files)) - {file}
         for file in files
@@ -82,7 +84,7 @@ def test():
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, f"a.{suffix}").write_text(first)
             Path(folder, f"b.{suffix}").write_text(second)
-            return bool(check(Path(folder)))
+            return bool(check(Path(folder), map(Path, os.listdir(folder))))
 
     first = 'import { b } from "./b.js";'
     assert has_circle("ts", first, 'import {\n  a,\n  type A,\n} from "./a.js";')
@@ -101,4 +103,4 @@ if __name__ == "__main__":
     if sys.argv[1:] == ["--test"]:
         test()
         sys.exit(0)
-    sys.exit("\n".join(check(ROOT)) or 0)
+    sys.exit("\n".join(check(ROOT, project_files())) or 0)
