@@ -80,11 +80,12 @@ impl Fuzzer {
         let at = self.rng.below(self.methods.len());
         let method = self.methods[at].clone();
         let mut params = BTreeMap::new();
-        for example in method["examples"][0]["params"].as_array().into_iter().flatten() {
-            let name = example["name"].as_str().unwrap();
+        let examples = smt_api::methods::find(method["name"].as_str().unwrap())
+            .map(|spec| (spec.params.example)());
+        for (name, example) in examples.iter().filter_map(Value::as_object).flatten() {
             params.insert(
                 json!(name).to_string(),
-                self.known.get(name).unwrap_or(&example["value"]).to_string(),
+                self.known.get(name).unwrap_or(example).to_string(),
             );
         }
         for param in method["params"].as_array().unwrap() {
