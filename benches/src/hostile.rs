@@ -4,8 +4,6 @@
 //!
 //! The attackers get gas for as long as the honest users work. Then they go on without refills, and
 //! the shard must become idle.
-//!
-//! With `--steady` nobody attacks, and the run shows whether memory and disk stay flat under load.
 
 mod attacks;
 mod chat;
@@ -33,7 +31,6 @@ use smt_genesis::Shape;
 use smt_genesis::limits::Bounds;
 use smt_genesis::shape::faucet_default;
 use smt_harness::{Home, Process, Ready, ports, probe};
-use smt_ledger::objects::{KeyValue, built_in};
 use smt_types::ShardAddress;
 
 use crate::load::schedule::{to_f64, to_u64};
@@ -45,7 +42,7 @@ use attacks::Armed;
 use crowds::{Answers, Tally};
 use honest::{Call, Honest, NEWCOMER, OUTSIDER, REGULARS};
 use treasury::Treasury;
-use usage::{BudgetUse, Usage, growth};
+use usage::{BudgetUse, Usage};
 use user::{User, join};
 use victim::Victim;
 
@@ -84,26 +81,16 @@ const FOLLOWER_START: Duration = Duration::from_secs(120);
 /// What each replica keeps of old epochs.
 const RETAIN_BYTES: u64 = 512 << 20;
 
-/// The same with `--steady`, where they have to reach it in the first quarter of the run.
-const STEADY_RETAIN_BYTES: u64 = 128 << 20;
-
 /// Flags of `smt-bench hostile`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
-    /// A smoke test of some seconds at a low rate, in which latencies, idleness and growth are not
-    /// judged.
+    /// A smoke test of some seconds at a low rate, in which latencies and idleness are not judged.
     #[arg(long)]
     pub short: bool,
-    /// No attacks: payments and operations at a steady rate with epochs of 200 ms, to see whether
-    /// memory and disk stay flat.
-    #[arg(long)]
-    pub steady: bool,
-    /// Seconds of honest work, during which the attackers get gas [default: 90, with --steady 1200,
-    /// with --short 8].
+    /// Seconds of honest work, during which the attackers get gas [default: 90, with --short 8].
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(4..86_400))]
     pub duration: Option<u32>,
-    /// Payments a second [default: a quarter of the highest rate, with --steady 1000, with --short
-    /// 100].
+    /// Payments a second [default: a quarter of the highest rate, with --short 100].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: Option<u32>,
     /// The smt-node program [default: beside this one].
@@ -119,8 +106,7 @@ pub struct Options {
 
 impl Options {
     fn seconds(&self) -> u32 {
-        let usual = if self.steady { 1_200 } else { 90 };
-        self.duration.unwrap_or(if self.short { 8 } else { usual })
+        self.duration.unwrap_or(if self.short { 8 } else { 90 })
     }
 
     /// The word for a bound.
@@ -130,10 +116,6 @@ impl Options {
             true => "held",
             false => "MISSED",
         }
-    }
-
-    fn retain_bytes(&self) -> u64 {
-        if self.steady { STEADY_RETAIN_BYTES } else { RETAIN_BYTES }
     }
 }
 
@@ -160,7 +142,7 @@ struct Served {
     chats: [Vec<Call>; 3],
     transfers: Vec<Call>,
     /// How long a new replica took to catch up, and the most memory that it had.
-    fetch: Result<Option<(Duration, u64)>>,
+    fetch: Result<(Duration, u64)>,
 }
 
 /// What the attacks have achieved and cost.
@@ -190,7 +172,7 @@ impl Bench<'_> {
         node: PathBuf,
         dir: &Path,
     ) -> Result<(Bench<'a>, Processes)> {
-        let shape = Shape::new(1, 3, 1, if options.steady { 200 } else { 1_000 });
+        let shape = Shape::new(1, 3, 1, 1_000);
         let shape = Shape { accounts: FUNDED, balance: 1 << 44, public_limits: true, ..shape };
         // Clients that do not come through the proxy share the loopback address, and so its
         // connections.
@@ -202,7 +184,7 @@ impl Bench<'_> {
         )?;
         let flags = [
             "--retain-bytes".into(),
-            options.retain_bytes().to_string().into(),
+            RETAIN_BYTES.to_string().into(),
             "--config".into(),
             settings.into(),
         ];
@@ -238,8 +220,8 @@ impl Bench<'_> {
     }
 
     fn rate(&self) -> Result<f64> {
-        let Options { rate, short, steady, .. } = *self.options;
-        if let Some(rate) = rate.or(short.then_some(SHORT_RATE)).or(steady.then_some(1_000)) {
+        let Options { rate, short, .. } = *self.options;
+        if let Some(rate) = rate.or(short.then_some(SHORT_RATE)) {
             return Ok(rate.into());
         }
         let search = self.pay("--find-max --rate 4000")?;
@@ -258,7 +240,7 @@ impl Bench<'_> {
             .arg("--address-book")
             .arg(home.path("net/network.toml"))
             .env("SMT_RPC_PROXIES", "127.0.0.1");
-        command.args(["--retain-bytes", &self.options.retain_bytes().to_string()]);
+        command.args(["--retain-bytes", &RETAIN_BYTES.to_string()]);
         let follower = Process::spawn(name, command, Some(&home.path(&format!("log/{name}.log"))))?;
         let rpc = follower.ready::<Ready>(patience)?.rpc;
         Ok((follower, rpc))
@@ -314,21 +296,11 @@ impl Bench<'_> {
                 Ok(scope
                     .spawn(move || Ok(Call::transfer(victim, address, &arguments, number, start))))
             });
-            let mut endpoints = victim.endpoints.iter().cycle();
-            let add = move |_| {
-                let (table, method) =
-                    (built_in(ShardAddress::ROOT), KeyValue::method("add").unwrap_or_default());
-                let user = owner.clone().paying().at(*endpoints.next().context("no replica")?);
-                user.fire(std::iter::repeat_n((table, method, vec!["n".into(), 1.into()]), 50))
-            };
-            let adder =
-                self.options.steady.then(|| every(scope, is_over, Duration::from_millis(250), add));
             let delay = Duration::from_secs((seconds / 2).into());
-            let fetch = (!self.options.steady).then(|| scope.spawn(move || self.fetch(delay)));
+            let fetch = scope.spawn(move || self.fetch(delay));
             let payments = self.pay(&format!("--live-signed --rate {rate} --duration {seconds}"));
-            let fetch = fetch.map(join).transpose();
+            let fetch = join(fetch);
             is_over.store(true, Ordering::Relaxed);
-            adder.map(join).transpose()?;
             let regulars = regulars.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat();
             let chats = [regulars, join(newcomer)?, join(outsider)?];
             let transfers = join(wallets)?.into_iter().map(join).collect::<Result<_>>()?;
@@ -413,7 +385,7 @@ impl Bench<'_> {
     fn arm(&self, honest: &Honest, follower: SocketAddr) -> Result<Siege> {
         let (mut attacks, tally, [chat, _]) = (self.victim.arm()?, Tally::default(), honest.chats);
         let crowds = crowds::arm(&self.victim, chat, Some(&honest.forger), &tally)?;
-        let strangers = strangers::arm(&self.victim, follower, chat, None)?;
+        let strangers = strangers::arm(&self.victim, follower, chat)?;
         let names = |attacks: &[Armed]| {
             attacks.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", ")
         };
@@ -543,7 +515,7 @@ fn report_attacks(bench: &Bench<'_>, attacked: &Attacked) {
 fn report(
     bench: &Bench<'_>,
     calm: Option<&Outcome>,
-    (served, attacked): (Served, Option<Attacked>),
+    (served, attacked): (Served, Attacked),
     usage: &[Vec<Usage>],
 ) -> Result<()> {
     let (Served { payments, mut chats, mut transfers, fetch }, options) = (served, bench.options);
@@ -562,8 +534,8 @@ fn report(
     }
     CHATS.iter().zip(&mut chats).for_each(|(name, calls)| report_chat(options, name, calls));
     let transferred = report_pool(options, &mut transfers);
-    attacked.iter().for_each(|attacked| report_attacks(bench, attacked));
-    let fetched = fetch.as_ref().ok().copied().flatten();
+    report_attacks(bench, &attacked);
+    let fetched = fetch.as_ref().ok().copied();
     if let Some((time, memory)) = fetched {
         println!(
             "a new replica has caught up after {:.0} s, with at most {:.0} MiB",
@@ -572,26 +544,12 @@ fn report(
         );
     }
     let bounds = Bounds::of(&bench.victim.genesis).context("the network has no prices")?;
-    let series = |of: fn(&Usage) -> u64| {
-        usage.iter().map(|replica| replica.iter().map(of).collect()).collect::<Vec<Vec<u64>>>()
-    };
-    let (memory, disk) = (series(|usage| usage.memory), series(|usage| usage.disk));
-    let peaks = [series(|usage| usage.memory_peak), disk.clone()]
-        .map(|values| values.into_iter().flatten().max().unwrap_or(0));
-    let disk_max =
-        bounds.disk_bytes(bench.options.retain_bytes(), to_u64(payments.certified_per_second));
+    let peak = |of: fn(&Usage) -> u64| usage.iter().flatten().map(of).max().unwrap_or(0);
+    let peaks = [peak(|usage| usage.memory_peak), peak(|usage| usage.disk)];
+    let disk_max = bounds.disk_bytes(RETAIN_BYTES, to_u64(payments.certified_per_second));
     let limits = [bounds.memory_bytes(), disk_max];
-    for (((name, values), peak), limit) in
-        [("memory", memory), ("disk", disk)].into_iter().zip(peaks).zip(limits)
-    {
+    for ((name, peak), limit) in ["memory", "disk"].into_iter().zip(peaks).zip(limits) {
         println!("{name} of a replica: at most {:.0} MiB (bound {:.0})", mib(peak), mib(limit));
-        if bench.options.steady {
-            let growth = growth(&values);
-            println!(
-                "  the last quarter has {growth:.3} times that of the third (bound 1.05): {}",
-                judged(growth <= 1.05)
-            );
-        }
         ensure!(
             peak <= limit,
             "the {name} of a replica has passed the bound that follows from the genesis"
@@ -615,10 +573,7 @@ fn report(
         transferred >= TRANSFERS_MIN || (options.short && transferred > 0.0),
         "the pool has run too few transfers"
     );
-    ensure!(
-        options.short || attacked.is_none_or(|attacked| attacked.idle_share <= IDLE_SHARE),
-        "the shard has not become idle"
-    );
+    ensure!(options.short || attacked.idle_share <= IDLE_SHARE, "the shard has not become idle");
     ensure!(counts.r#final == counts.offered, "not all payments have become final: {counts:?}");
     calm.into_iter().chain([&payments]).try_for_each(passed)
 }
@@ -631,7 +586,7 @@ fn passed(payments: &Outcome) -> Result<()> {
     Ok(())
 }
 
-/// Runs the benchmark and prints its figures. A missed bound on latency or growth is no error.
+/// Runs the benchmark and prints its figures. A missed bound on latency is no error.
 ///
 /// # Errors
 /// A replica has ended or passed its bounds, a payment or a call of the chat has failed, the pool
@@ -648,19 +603,15 @@ pub fn run(options: &Options) -> Result<()> {
     let (mut follower, public) = bench.follower("public", FOLLOWER_START)?;
     probe::wait_ready(&public, FOLLOWER_START)?;
     let public = public.trim_start_matches("http://").parse()?;
-    let siege = (!options.steady).then(|| bench.arm(&honest, public)).transpose()?;
+    let siege = bench.arm(&honest, public)?;
     let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(CALM_SECONDS));
-    let calm = (!options.steady && !options.short).then(|| bench.pay(&flags)).transpose()?;
+    let calm = (!options.short).then(|| bench.pay(&flags)).transpose()?;
     println!("{rate:.0} payments a second for {seconds} s");
     let meter = || {
         bench.replicas.iter().map(|(pid, state)| Usage::of(*pid, state)).collect::<Result<Vec<_>>>()
     };
-    let seen = beside(Duration::from_secs(1), meter, || match siege {
-        Some(siege) => bench
-            .besiege(&mut honest, public, rate, siege)
-            .map(|(served, attacked)| (served, Some(attacked))),
-        None => Ok((bench.serve(&mut honest, public, rate)?, None)),
-    });
+    let besiege = || bench.besiege(&mut honest, public, rate, siege);
+    let seen = beside(Duration::from_secs(1), meter, besiege);
     follower.check_running()?;
     if let Some(failure) = processes.failure() {
         anyhow::bail!(failure);

@@ -57,8 +57,8 @@ enum Command {
     /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while
     /// attackers spend their money on it.
     Hostile(smt_bench::hostile::Options),
-    /// The attacks of `hostile` against a running shard, chat and follower, for scripts/test
-    /// rehearsal.
+    /// The attacks of `hostile` one after another, against a running shard, chat and follower, for
+    /// scripts/test rehearsal.
     Attack(smt_bench::hostile::remote::Options),
     /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`.
     /// Anybody can derive their keys.

@@ -481,6 +481,11 @@ pub struct Second {
     /// 99th percentile of `certified` for what was certified in it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certified_p99_ms: Option<f64>,
+    /// For each latency, how many payments became final in it after so many milliseconds. Latencies
+    /// are rounded up to two digits. The counts of several seconds give the percentiles of any
+    /// part of a run.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub final_ms: BTreeMap<u64, u64>,
     /// CPU of all replicas in it, cores.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replica_cores: Option<f64>,

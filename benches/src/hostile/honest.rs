@@ -22,7 +22,7 @@ const POOL_UNITS: u32 = 1_024;
 /// Units for their programs.
 const PROGRAM_UNITS: u32 = 256;
 
-/// The owner's gas. With `--steady` it also pays for the operations on the table.
+/// The owner's gas.
 const GAS: u64 = 1 << 42;
 
 /// The users of the chats: three of the first one, a newcomer to the second, and a follower's

@@ -1,18 +1,19 @@
-//! `smt-bench attack`, which attacks a shard that somebody else has started.
+//! `smt-bench attack`, which runs the attacks one after another against a shard that somebody else
+//! has started.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, Result, ensure};
+use smt_harness::eventually;
 use smt_types::{Address, ShardAddress};
 
 use super::attacks::Armed;
 use super::crowds::{self, Tally};
-use super::strangers;
 use super::treasury::{self, Treasury};
-use super::user::{User, join};
+use super::usage::BudgetUse;
 use super::victim::Victim;
+use super::{beside, strangers};
 use crate::network::target::Target;
 
 /// Flags of `smt-bench attack`.
@@ -31,30 +32,33 @@ pub struct Options {
     /// must not have paid yet.
     #[arg(long, value_name = "N")]
     first_account: u32,
-    /// Seconds, from the line `armed` on.
+    /// The seconds that each attack lasts.
     #[arg(long, value_name = "S")]
     duration: u64,
-    /// Pause so many times as long between two rounds of an attack as `hostile` does.
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
-    slower: u32,
 }
 
-/// The most entries of the chat that a stranger asks for. The chat grows during a rehearsal, and
-/// ever longer answers would look like a leak at the nodes that serve them.
-const ENTRIES_MAX: u32 = 300;
+/// A shard is calm below this share of its budget, which leaves room for its honest users.
+const CALM_SHARE: f64 = 0.1;
+const CALM_PATIENCE: Duration = Duration::from_secs(120);
 
-/// The rounds of one attack.
-#[derive(Debug, Default, serde::Serialize)]
-struct Rounds {
-    done: u32,
-    failed: u32,
+/// What one attack has done.
+#[derive(Debug, serde::Serialize)]
+struct Assault {
+    name: &'static str,
+    /// When it began, in seconds since the Unix epoch.
+    began_s: f64,
+    rounds: u32,
+    failed_rounds: u32,
+    /// The share of its budget that the shard has used meanwhile.
+    budget_share: f64,
 }
 
-/// Prints `armed`, attacks, and prints the rounds of each attack as JSON. Afterwards the attackers'
-/// scheduled calls use up their last gas.
+/// Prepares all attacks, runs each at the rate that it has in `smt-bench hostile`, and prints a line
+/// of JSON after each.
 ///
 /// # Errors
-/// The endpoints are not those of one shard, or an attack cannot be prepared.
+/// The endpoints are not those of one shard, an attack cannot be prepared, or the shard stays
+/// busy after one.
 pub fn run(options: &Options) -> Result<()> {
     let urls: Vec<_> = options.endpoints.iter().map(|rpc| (*rpc).into()).collect();
     let Target { genesis, endpoints, .. } = Target::at(&urls, None)?;
@@ -75,50 +79,59 @@ pub fn run(options: &Options) -> Result<()> {
     let (_, chat) = Address::parse(&options.chat).context("--chat")?;
     let mut armed = victim.arm()?;
     armed.extend(crowds::arm(victim, chat, None, &Tally::default())?);
-    armed.extend(strangers::arm(victim, options.follower, chat, Some(ENTRIES_MAX))?);
-    armed.push(refills(victim, victim.fund(&armed)?));
-    println!("armed");
-    let rounds = std::thread::scope(|scope| {
-        let start = |(attack, index)| scope.spawn(move || persist(victim, attack, index, options));
-        let threads: Vec<_> = armed.into_iter().zip(0..).map(start).collect();
-        threads.into_iter().map(join).collect::<Result<BTreeMap<_, _>>>()
-    })?;
-    println!("{}", serde_json::to_string(&rounds)?);
+    armed.extend(strangers::arm(victim, options.follower, chat)?);
+    let mut treasury = victim.fund(&armed)?;
+    for (attack, index) in armed.into_iter().zip(0..) {
+        let duration = Duration::from_secs(options.duration);
+        let assault = assault(victim, (attack, index), &mut treasury, duration)?;
+        println!("{}", serde_json::to_string(&assault)?);
+        wait_until_calm(victim)?;
+    }
     Ok(())
 }
 
-/// Runs one attack to the end. Replicas may be down, so a round that fails is repeated by
-/// another stranger.
-fn persist(
-    victim: &Victim,
-    mut attack: Armed,
-    index: u32,
-    options: &Options,
-) -> Result<(&'static str, Rounds)> {
-    let (start, mut rounds) = (Instant::now(), Rounds::default());
-    let left = || Duration::from_secs(options.duration).saturating_sub(start.elapsed());
-    for attempt in (0..u32::MAX).take_while(|_| !left().is_zero()) {
-        let began = Instant::now();
-        match (attack.round)(&victim.stranger(index, attempt)?.patient(), rounds.done) {
-            Ok(()) => rounds.done = rounds.done.saturating_add(1),
-            Err(error) => {
-                eprintln!("{} s, {}: {error:#}", start.elapsed().as_secs(), attack.name);
-                rounds.failed = rounds.failed.saturating_add(1);
-            }
-        }
-        let pause = attack.pause.saturating_mul(options.slower);
-        std::thread::sleep(pause.saturating_sub(began.elapsed()).min(left()));
-    }
-    Ok((attack.name, rounds))
+/// Waits until the last attack has used up its gas, so that attacks do not overlap.
+fn wait_until_calm(victim: &Victim) -> Result<()> {
+    eventually("the shard is calm after an attack", CALM_PATIENCE, || {
+        let before = budget_use(victim)?;
+        std::thread::sleep(Duration::from_secs(2));
+        let share = budget_use(victim)?.share_since(&before);
+        ensure!(share < CALM_SHARE, "it uses {share:.2} of its budget");
+        Ok(())
+    })
 }
 
-/// The treasury's refills as one more attack. The banker takes the replicas in turn, because
-/// each may be down.
-fn refills(victim: &Victim, mut treasury: Treasury) -> Armed {
-    let mut endpoints = victim.endpoints.clone().into_iter().cycle();
-    let round = Box::new(move |_: &User, _| {
-        treasury.banker = treasury.banker.clone().at(endpoints.next().context("no replica")?);
-        treasury.refill().map(drop)
-    });
-    Armed::new("refills of gas", treasury::PAUSE, (round, Vec::new()))
+fn budget_use(victim: &Victim) -> Result<BudgetUse> {
+    BudgetUse::of(*victim.endpoints.first().context("no replica")?, &victim.genesis.limits)
+}
+
+/// Runs one attack, and refills only its payers meanwhile. `index` is the attack's place among all.
+fn assault(
+    victim: &Victim,
+    (attack, index): (Armed, u32),
+    treasury: &mut Treasury,
+    duration: Duration,
+) -> Result<Assault> {
+    let Armed { name, pause, mut round, payers } = attack;
+    treasury.supply_only(payers);
+    let began_s = SystemTime::UNIX_EPOCH.elapsed()?.as_secs_f64();
+    let (before, start) = (budget_use(victim)?, Instant::now());
+    let attack = || {
+        let (mut rounds, mut failed_rounds) = (0u32, 0u32);
+        while start.elapsed() < duration {
+            let began = Instant::now();
+            if let Err(error) = round(&victim.stranger(index, rounds)?, rounds) {
+                eprintln!("{name}: {error:#}");
+                failed_rounds = failed_rounds.saturating_add(1);
+            }
+            rounds = rounds.saturating_add(1);
+            let left = duration.saturating_sub(start.elapsed());
+            std::thread::sleep(pause.saturating_sub(began.elapsed()).min(left));
+        }
+        Ok((rounds, failed_rounds, budget_use(victim)?.share_since(&before)))
+    };
+    // A refill that fails is repeated in the next round.
+    let ((rounds, failed_rounds, budget_share), _) =
+        beside(treasury::PAUSE, || Ok(treasury.refill().ok()), attack)?;
+    Ok(Assault { name, began_s, rounds, failed_rounds, budget_share })
 }

@@ -21,26 +21,26 @@ const OPEN_MAX: usize = 48;
 /// The time between two requests of a stranger.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Makes the body of a request, from the stranger, a chat's address and a limit on its entries.
-type Request = fn(&User, Address, Option<u32>) -> String;
+/// Makes the body of a request, from the stranger and a chat's address.
+type Request = fn(&User, Address) -> String;
 
 const REQUESTS: [(&str, Request); 5] = [
-    ("calls that can never run", |user, chat, _| {
+    ("calls that can never run", |user, chat| {
         batch("smt_submitOperation", || user.sign(chat, POST, &post(), Seq(1), 60_000))
     }),
-    ("reads that wait for the future", |user, chat, _| {
+    ("reads that wait for the future", |user, chat| {
         let mut read = user.reading(chat, MESSAGES, &newest());
         read.as_object_mut()
             .map(|fields| fields.insert("after".into(), u64::MAX.to_string().into()));
         batch("smt_readObject", || read.clone())
     }),
-    ("long answers that nobody reads", |user, chat, limit| {
-        batch("smt_getObjectState", || json!({ "object": user.text(&chat), "limit": limit }))
+    ("long answers that nobody reads", |user, chat| {
+        batch("smt_getObjectState", || json!({ "object": user.text(&chat) }))
     }),
-    ("long texts for numbers", |_, _, _| {
+    ("long texts for numbers", |_, _| {
         call("smt_submitOperation", json!({ "timeout_ms": "\x7f".repeat(1_000_000) }))
     }),
-    ("lists of empty objects", |_, _, _| {
+    ("lists of empty objects", |_, _| {
         call("smt_getAccount", json!({ "address": vec![json!({}); 300_000] }))
     }),
 ];
@@ -54,20 +54,15 @@ fn batch(method: &str, params: impl Fn() -> Value) -> String {
 }
 
 /// Prepares the attacks on the endpoint `follower`. Each round sends a request, and leaves its
-/// connection open. `limit` is the most entries of the chat's state that a call asks for.
-pub(super) fn arm(
-    victim: &Victim,
-    follower: SocketAddr,
-    chat: Address,
-    limit: Option<u32>,
-) -> Result<Vec<Armed>> {
+/// connection open.
+pub(super) fn arm(victim: &Victim, follower: SocketAddr, chat: Address) -> Result<Vec<Armed>> {
     let attack = |((name, request), number): ((_, Request), u32)| {
         let stranger = victim.stranger(0, number)?;
         let header = format!("x-forwarded-for: 192.0.2.{number}\r\n");
         let mut open: VecDeque<TcpStream> = VecDeque::new();
         let round = Box::new(move |_: &User, _| {
             // The follower may close a stranger's connection at any time.
-            open.extend(send(follower, &header, &request(&stranger, chat, limit)));
+            open.extend(send(follower, &header, &request(&stranger, chat)));
             open.drain(..open.len().saturating_sub(OPEN_MAX));
             anyhow::ensure!(!open.is_empty(), "no request has reached the follower");
             Ok(())

@@ -74,6 +74,12 @@ impl Treasury {
         Ok(treasury)
     }
 
+    /// Refills only these payers from now on. The others run dry.
+    pub(super) fn supply_only(&mut self, payers: Vec<Address>) {
+        self.accounts = vec![Account::default(); payers.len()];
+        self.payers = payers;
+    }
+
     /// Refills the payers that run low. Returns how many could not pay for a call. A refill that
     /// fails is repeated in the next round.
     pub(super) fn refill(&mut self) -> Result<usize> {

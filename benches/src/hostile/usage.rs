@@ -74,34 +74,3 @@ fn disk_bytes(path: &Path) -> u64 {
         Err(_) => path.metadata().map_or(0, |file| file.blocks().saturating_mul(512)),
     }
 }
-
-/// The mean of the last quarter over that of the quarter before, at the replica where it is
-/// highest.
-///
-/// A store's size is a sawtooth. So the size of whichever is largest would seem to grow when their
-/// compactions drift apart.
-pub(super) fn growth(replicas: &[Vec<u64>]) -> f64 {
-    let of_one = |values: &Vec<u64>| {
-        let mut quarters = values.rchunks((values.len() / 4).max(1));
-        let mut sum = || quarters.next().map_or(f64::NAN, |quarter| to_f64(quarter.iter().sum()));
-        sum() / sum()
-    };
-    replicas.iter().map(of_one).fold(f64::NAN, f64::max)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::growth;
-
-    #[test]
-    fn growth_is_that_of_the_second_half() {
-        assert_eq!(growth(&[vec![1, 2, 3, 9, 4, 6, 6, 4]]), 1.0);
-        assert_eq!(growth(&[vec![1, 2, 3, 4, 5, 5, 10, 10]]), 2.0);
-    }
-
-    #[test]
-    fn each_replica_is_compared_with_itself() {
-        assert_eq!(growth(&[vec![1, 3, 1, 3, 1, 3, 1, 3], vec![1, 3, 1, 3, 1, 3, 3, 1]]), 1.0);
-        assert_eq!(growth(&[vec![9, 9, 9, 9], vec![1, 1, 1, 2]]), 2.0);
-    }
-}

@@ -24,6 +24,12 @@ pub fn record(histogram: &mut Histogram<u32>, ns: u64) {
     histogram.saturating_record((ns / 1_000).clamp(1, LATENCY_US_MAX));
 }
 
+/// Converts nanoseconds to milliseconds, rounded up to two digits.
+fn coarse_ms(ns: u64) -> u64 {
+    let ms = ns.div_ceil(1_000_000).max(1);
+    ms.next_multiple_of(10u64.pow(ms.ilog10().saturating_sub(1)))
+}
+
 /// A quantile in milliseconds; 0 for an empty histogram.
 pub fn quantile_ms(histogram: &Histogram<u32>, quantile: f64) -> f64 {
     to_f64(histogram.value_at_quantile(quantile)) / 1_000.0
@@ -260,6 +266,8 @@ impl Figures {
             }
             Stage::Final => {
                 self.second.r#final = self.second.r#final.saturating_add(1);
+                let count = self.second.final_ms.entry(coarse_ms(latency)).or_default();
+                *count = count.saturating_add(1);
                 self.finals = self.finals.saturating_add(u64::from(self.in_window(at)));
                 self.end_pause(shard, at);
             }
@@ -366,6 +374,16 @@ mod tests {
             figures.seconds.iter().map(|s| (s.offered, s.in_flight)).collect::<Vec<_>>(),
             [(1, 1), (0, 7), (0, 9), (0, 3)]
         );
+    }
+
+    #[test]
+    fn a_second_counts_its_final_payments_by_latency_and_rounds_up() {
+        let mut figures = Figures::new(0, (0, 9 * SECOND), 1);
+        for latency in [0, 99 * MS, 101 * MS, 110 * MS, 5_000 * MS + 1] {
+            figures.reached(Stage::Final, 0, latency, 0, false);
+        }
+        let second = figures.tick(SECOND, 0).unwrap();
+        assert_eq!(second.final_ms, [(1, 1), (99, 1), (110, 2), (5_100, 1)].into());
     }
 
     #[test]

@@ -40,6 +40,7 @@ fn second(at_s: i64, rate: u64) -> Second {
         in_flight: 400 + wave,
         generator_late_s: None,
         certified_p99_ms: Some(70.0 + wave as f64 / 4.0),
+        final_ms: [(75, rate)].into(),
         replica_cores: Some(0.9),
         replica_rss_bytes: Some((300 << 20) + at_s.unsigned_abs() * 100_000),
         stolen_cores: Some(if at_s % 10 == 0 { 0.2 } else { 0.0 }),
