@@ -3,90 +3,33 @@ docs/internals/releasing.md describes the run."""
 
 import argparse
 import contextlib
-import signal
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from ..launcher import run
-from . import archives, health, plan
-from .actor import Actor, same
-from .applications import Arena, Cards, Chat, History, Probe, Queue, publish
-from .crowd import Crowd
+from . import plan
+from .actor import same
+from .applications import Arena, Cards, Chat, History, Queue, write_key
+from .attacks import attack
+from .exchange import Exchange
 from .faults import Faults
-from .money import Auditor, Customers, key_in
+from .load import Load, capacity
+from .money import Customers
 from .monitor import Monitor
 from .report import Report
 from .rivals import Rivals
-from .testnet import Testnet, wait_until_ready
+from .testnet import Testnet
+from .waits import Phase
 
 
 def say(text):
     print(time.strftime("%T"), text, flush=True)
 
 
-def developer(net, shard, role="developer"):
-    """Writes the key that has this role in a shard, and returns its address."""
-    key, file = key_in(shard), net.users.home / f"{role}-{shard}.key"
-    file.touch(0o600)
-    file.write_text(key.export())
-    return key.address(plan.PREFIX)
-
-
-def prepare_users(net):
-    """Returns the customers, the rivals, the chat, the history and the other applications."""
-    with ThreadPoolExecutor() as pool:
-        payers = pool.submit(lambda: [Customers(net), Rivals(net)])
-        shards = [(Chat, History), (Arena,), (Cards, Queue)]
-        applications = pool.map(
-            lambda shard: [kind(net, shard) for kind in shards[shard]], plan.SHARDS
-        )
-        return sum(applications, payers.result())
-
-
-def prepare_probes(net):
-    cells = [publish(net, shard, net.options.cells) for shard in plan.SHARDS]
-    probes = [Probe(net, node, cells[shard]) for shard in plan.SHARDS for node in net.shards[shard]]
-    return [*probes, Probe(net, net.follower, cells[plan.ATTACKED_SHARD])]
-
-
-def probe_verdict(probes, calm_since):
-    """`calm_since` is the time at which the network had recovered from the last fault."""
-    failed = [probe.name for probe in probes if any(at > calm_since for at in probe.failures)]
-    fewest = min(sum(at > calm_since for at in probe.answers) for probe in probes)
-    return (
-        "after the faults, each replica and the attacked follower answer every probe",
-        fewest > 0 and not failed,
-        ", ".join(failed) or f"at least {fewest:,} each",
-    )
-
-
-def waits_of(users, started):
-    """Returns the users' calls since `started`, with times that count from then."""
-    return [
-        (f"{user.name}: {what}", began - started, ended - started)
-        for user in users
-        for what, began, ended in user.waits
-        if began >= started
-    ]
-
-
-class Progress(Actor):
-    """Prints the longest wait of each minute, so that a run which has failed can be ended early."""
-
-    pause_seconds = 60
-
-    def __init__(self, users, started, outages):
-        super().__init__("progress")
-        self._users, self._started, self._outages = users, started, outages
-        self._reported = set()
-
-    def step(self):
-        if waits := set(waits_of(self._users, self._started)) - self._reported:
-            self._reported |= waits
-            *_, seen = health.wait_verdict(waits, self._outages)
-            say(f"  users have waited {seen}")
+def start(actors):
+    for actor in actors:
+        actor.start()
 
 
 def finish(actors):
@@ -96,127 +39,114 @@ def finish(actors):
     return "no user has got an error", not errors, "; ".join(errors)
 
 
-def inject(net, faults, clock, report):
-    seconds = net.options.seconds
-    for share, name, fault in faults.schedule():
-        # In a short run, one call could otherwise meet two faults in a row.
-        time.sleep(max(health.WAIT_SECONDS_MAX, share * seconds - clock()))
-        wait_until_ready(net.running())
-        began = clock()
-        say(f"second {began:.0f} of {seconds}: {name}")
+def waits_of(actors, since):
+    return [wait for actor in actors for wait in actor.waits if wait.began >= since]
+
+
+def inject(faults, net, phases):
+    for name, fault in faults.schedule():
+        time.sleep(plan.PAUSE_SECONDS)
+        say(name)
+        phases.append(Phase(time.monotonic(), f"fault: {name}"))
         fault()
-        wait_until_ready(net.running())
-        report.faults.append((round(began), name, round(clock() - began)))
-    yield (
-        "the network has recovered from all faults under load",
-        clock() < seconds,
-        f"from the last in second {clock():.0f}",
-    )
+        net.wait_until_ready()
     yield from faults.verdicts()
 
 
-def check_stores(net):
-    for node in net.nodes:
-        node.stop()
-    sound = [
-        node.name
-        for node in net.nodes
-        if not node.machine.attempt(
-            f"smt-node db check --genesis net/genesis.bin --state {node.state}"
-        ).returncode
-    ]
-    yield same("`db check` finds no damage", [node.name for node in net.nodes], sound, "stores")
+def run_under_load(net, load, payers, applications, report):
+    """The twenty minutes. The chat is the first of the applications."""
+    history, others = History(net), [Rivals(net), Monitor(net)]
+    actors, faults = [*payers, *applications, history, *others], Faults(net)
+    load.start()
+    start(actors)
+    phases = [Phase(load.began, "calm")]
+    time.sleep(plan.CALM_SECONDS)
+    say("attacks")
+    report.collect("attacks", attack(net, applications[0].address, phases))
+    report.collect("faults", inject(faults, net, phases))
+    time.sleep(plan.PAUSE_SECONDS)
+    phases.append(Phase(time.monotonic(), "calm again"))
+    left = load.began + plan.SECONDS - time.monotonic()
+    report.check("all attacks and faults have met the load", left > 0, f"{left:.0f} s were left")
+    time.sleep(max(0, left))
+    say("waiting for the last answers")
+    report.check(*finish(actors))
+    load.finish()
+    payments = load.waits + waits_of(payers, load.began)
+    calls = waits_of([*applications, history], load.began)
+    report.judge_waits(phases, payments, calls, faults.outages)
+    for part in [load, *applications, history, *others]:
+        report.collect(part.name, part.verdicts())
 
 
-def restart(net, users):
-    """Restarts the stopped network with nine shards, and lets the same users go on in it."""
-    supply, stopped = net.supply, time.monotonic()
-    net.restart()
-    started = time.monotonic()
-    yield same(
-        "the supply is unchanged",
-        supply,
-        net.supply,
-        f"base units in {len(net.shards)} shards, which were ready after {started - stopped:.0f} s",
-    )
-    for user in users:
-        user.connect()
-        user.start()
+def restart(net, payers, applications, report):
+    """The payers go on meanwhile. The applications' users come back afterwards."""
+    supply, began, prefix = net.supply, time.monotonic(), "after the restart, "
+    start(payers)
+    old_nodes = net.restart()
+    phase = Phase(time.monotonic(), "after the restart")
+    unit = f"base units in {len(net.shards)} shards, after {phase.began - began:.0f} s"
+    report.check(*same("the restart keeps the supply", supply, net.supply, unit))
+    for application in applications:
+        application.connect()
+    start(applications)
     time.sleep(plan.RESTARTED_SECONDS)
-    yield finish(users)
-    yield health.wait_verdict(waits_of(users, started), [])
-    for user in users:
-        yield from user.verdicts()
+    report.collect("users", [finish([*payers, *applications])], prefix)
+    waits = (waits_of(actors, phase.began) for actors in (payers, applications))
+    report.judge_waits([phase], *waits, prefix=prefix)
+    for part in [*payers, *applications]:
+        report.collect(part.name, part.verdicts(), prefix)
+    return old_nodes
+
+
+def check_stores(old_nodes):
+    def is_sound(node):
+        line = f"cd .. && smt-node db check --genesis net/genesis.bin --state {node.state}"
+        return node.machine.attempt(line).returncode == 0
+
+    names, sound = ([node.name for node in it] for it in (old_nodes, filter(is_sound, old_nodes)))
+    return same("`db check` finds no damage in the old stores", names, sound, "stores")
 
 
 def rehearse(stack, options, report):
-    say("founding the network" + ("" if options.keys else "; its key for proofs takes minutes"))
     net = Testnet(stack, options)
-    crowd = Crowd(net)
-    developers = [developer(net, shard) for shard in plan.SHARDS]
-    net.found([*crowd.accounts, *developers, developer(net, plan.ATTACKED_SHARD, "caller")])
+    say("measuring the capacity")
+    highest = capacity(net)
+    rate = round(highest * plan.LOAD_SHARE)
+    report.setting.append(("load", f"{rate:,} payments a second, of a capacity of {highest:,.0f}"))
+    load = Load(net, rate)
+    say("founding the network" + ("" if options.keys else "; its key for proofs takes minutes"))
+    net.found([*load.accounts, write_key(net, "developer"), write_key(net, "caller")])
     say("publishing the applications")
-    probes = prepare_probes(net)
-    customers, rivals, chat, history, *others = prepare_users(net)
-    users, auditor = [customers, chat, *others], Auditor(net, customers)
-    say("starting the attackers and the load generator")
-    crowd.start(chat.address)
-    started = time.monotonic()
-
-    def clock():
-        return time.monotonic() - started
-
-    faults, monitors = Faults(net, clock), [Monitor(node, clock) for node in net.nodes]
-    progress = Progress([*users, history], started, faults.outages)
-    actors = [*users, history, rivals, auditor, *probes, *monitors, progress]
-    for actor in actors:
-        actor.start()
-    report.collect("faults", inject(net, faults, clock, report))
-    calm_since = time.monotonic()
-    time.sleep(max(0, options.seconds - clock()))
-    say("waiting for the last answers")
-    yield finish(actors)
-    yield probe_verdict(probes, calm_since)
-    waits = waits_of([*users, history], started)
-    yield health.wait_verdict(waits, faults.outages)
-    samples = {monitor.name: monitor.samples for monitor in monitors}
-    report.collect(
-        "health", health.verdicts(samples, options.seconds, faults.outages, net.bounds, net.supply)
-    )
-    report.add_waits(waits)
-    report.add_usage(samples, options.seconds)
-    for part in [*users, rivals, crowd, history, auditor]:
-        report.collect(part.name, part.verdicts())
-    report.collect("archives", archives.verdicts(net, customers))
-    time.sleep(max(0, options.seconds + plan.ATTACKS_END_SECONDS - clock()))
-    yield from check_stores(net)
-    say("restarting the network with nine shards")
-    for promise, holds, seen in restart(net, users):
-        yield f"after the restart, {promise}", holds, seen
-
-
-def version(program):
-    return program and run(program, "--version")
+    payers = customers, _ = Customers(net), Exchange(net)
+    applications = [kind(net) for kind in (Chat, Arena, Cards, Queue)]
+    say(f"{rate} payments a second for {plan.SECONDS // 60} minutes")
+    run_under_load(net, load, payers, applications, report)
+    for verdicts in (customers.verdicts, customers.receipt_verdicts, customers.archive_verdicts):
+        report.collect(customers.name, verdicts())
+    say(f"restarting the network with {plan.RESTARTED_SHARDS} shards")
+    old_nodes = restart(net, payers, applications, report)
+    say("waiting for a proof")
+    report.collect("proofs", customers.proof_verdicts())
+    yield check_stores(old_nodes)
 
 
 def main():
     parser = argparse.ArgumentParser()
-    for name in ("release", "checker", "cells", "work", "report"):
+    for name in ("release", "checker", "cells", "work"):
         parser.add_argument(f"--{name}", type=Path, required=True)
-    parser.add_argument("--seconds", type=int, required=True)
-    parser.add_argument("--slower", type=int, required=True)
     parser.add_argument("--previous", type=Path)
     parser.add_argument("--keys", type=Path)
     options, report = parser.parse_args(), Report()
-    versions = version(options.release / "bin/smt-node"), version(options.previous)
-    for number in (signal.SIGINT, signal.SIGTERM):
-        signal.signal(number, lambda *_: sys.exit(f"Interrupted. The logs are in {options.work}."))
+    program = options.release / "bin/smt-node"
+    report.setting += [
+        ("program", run(program, "--version")),
+        ("upgraded from", run(options.previous or program, "--version")),
+    ]
     with contextlib.ExitStack() as stack:
         report.collect("the rehearsal", rehearse(stack, options, report))
-    options.report.write_text(report.text(options.seconds, options.slower, *versions))
-    say(
-        f"The rehearsal has {'passed' if report.has_passed else 'FAILED'}. Its report is {options.report}, and the logs are in {options.work}."
-    )
+    (file := options.work / "report.md").write_text(report.text())
+    say(f"The rehearsal has {'passed' if report.has_passed else 'FAILED'}. Its report is {file}.")
     return int(not report.has_passed)
 
 

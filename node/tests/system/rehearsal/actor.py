@@ -6,21 +6,21 @@ import time
 import traceback
 
 from ..launcher import LONG_SECONDS
+from .waits import Wait
 
 
 class Actor:
     """Repeats its `step` on a thread of its own. The first error ends it, and fails the rehearsal.
 
     Once all actors have stopped, `verdicts` yields a promise, whether it holds, and what was seen,
-    for each of its checks. An actor that goes on after the network's restart has a method
-    `connect`, and can be started again.
+    for each of its checks. An actor can be started again.
     """
 
     pause_seconds = 2
 
     def __init__(self, name):
         self.name, self.error = name, None
-        #: What it has waited for, with the times at which each wait began and ended.
+        #: A `Wait` for each of its calls.
         self.waits = []
 
     def start(self):
@@ -37,7 +37,7 @@ class Actor:
         try:
             yield
         finally:
-            self.waits.append((what, began, time.monotonic()))
+            self.waits.append(Wait(f"{self.name}: {what}", began, time.monotonic()))
 
     def finish(self):
         self.stops.set()

@@ -7,43 +7,43 @@ import json
 import random
 import shlex
 import sys
-import time
 
-from smt_client import Connection, Key, SharedObject, SmtError, rows, t
+from smt_client import Key, SmtError, rows
 
 from ..history.verdicts import verdicts
-from ..history.workload import MUTATORS, Workload
+from ..history.workload import Workload
 from ..launcher import LONG_SECONDS, until
 from . import plan
 from .actor import Actor, same
+from .waits import Wait
 
 
-def as_developer(net, shard, command, role="developer"):
-    """Runs a command of `smt-node object` with the key that has this role in the shard."""
-    return json.loads(
-        net.users.run(
-            f"smt-node object {command} --key-file {role}-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"
-        )
-    )
+def write_key(net, role):
+    """Makes the key of somebody who uses the command line, and returns its address."""
+    key, file = Key.make(), net.users.home / f"{role}.key"
+    file.touch(0o600)
+    file.write_text(key.export())
+    return key.address(plan.PREFIX)
 
 
-def publish(net, shard, module):
-    """Returns the address of a new object, which pays for its callers."""
-    address = as_developer(
-        net, shard, f"publish {shlex.quote(str(module))} --units 256 --gas-money {plan.GAS_AMOUNT}"
-    )["object"]
-    as_developer(net, shard, f"rates {address} --member {plan.GAS_RATE} --guests {plan.GAS_RATE}")
-    return address
+def object_command(net, role, words):
+    return json.loads(net.users.run(f"smt-node object {words} --key-file {role}.key --yes --json"))
+
+
+def publish(net, module):
+    """Returns the address of a new object, which has the usual storage and rates."""
+    words = f"publish {shlex.quote(str(module))} --gas-money {plan.GAS_AMOUNT}"
+    return object_command(net, "developer", words)["object"]
 
 
 class Application(Actor):
-    def __init__(self, name, net, shard):
+    """An object and two users. They are guests with new keys and no money, like the attackers."""
+
+    def __init__(self, name, net):
         super().__init__(name)
-        self.address = publish(
-            net, shard, net.options.release / f"share/smt-node/programs/{name}.wasm"
-        )
+        self.address = publish(net, net.options.release / f"share/smt-node/programs/{name}.wasm")
         net.users.run(
-            f"smt-node object client {self.address} --language python --library package --out {name} --rpc {net.shards[shard][0].url}"
+            f"smt-node object client {self.address} --language python --library package --out {name}"
         )
         sys.path.append(str(net.users.home / name))
         self.module = importlib.import_module(f"{name}_client")
@@ -51,8 +51,12 @@ class Application(Actor):
         self.connect()
 
     def connect(self):
-        """Connects two users, who begin at different replicas."""
-        self._connections = [self._net.connect(self.address, first) for first in (1, 2)]
+        """One user begins at a replica, and the other at the follower. As the book advises, each
+        has one endpoint on each machine."""
+        net = self._net
+        others = [node for node in net.replicas_of(self.address) if node.machine.name != "ada"]
+        lists = [net.urls(self.address, 1), [node.url for node in [net.follower, *others]]]
+        self._connections = [net.connect(urls) for urls in lists]
         self.users = self.clients(self.address)
 
     def clients(self, address):
@@ -64,22 +68,13 @@ class Application(Actor):
 
 
 class Chat(Application):
-    """Two members post in turn, while attackers crowd the chat. The second one begins at the
-    attacked follower."""
+    """Its users post in turn. Three of the attacks are on this chat."""
 
     pause_seconds = 1
 
-    def __init__(self, net, shard):
-        super().__init__("chat", net, shard)
+    def __init__(self, net):
+        super().__init__("chat", net)
         self._posted = []
-        as_developer(net, shard, f"rates {self.address} --guests {plan.GUESTS_RATE}")
-        for key in self.keys:
-            as_developer(net, shard, f"call {self.address} sponsor {key.address(plan.PREFIX)}")
-
-    def connect(self):
-        net = self._net
-        self._connections = [net.connect(self.address), net.connect(self.address, via=net.follower)]
-        self.users = self.clients(self.address)
 
     def step(self):
         text, user = f"message {len(self._posted)}", self.users[len(self._posted) % 2]
@@ -99,8 +94,8 @@ class Chat(Application):
 
 
 class Queue(Application):
-    def __init__(self, net, shard):
-        super().__init__("queue", net, shard)
+    def __init__(self, net):
+        super().__init__("queue", net)
         self._jobs = 0
 
     def step(self):
@@ -125,8 +120,8 @@ class Cards(Application):
 
     pause_seconds = 5
 
-    def __init__(self, net, shard):
-        super().__init__("cards", net, shard)
+    def __init__(self, net):
+        super().__init__("cards", net)
         self._hands = []
 
     def step(self):
@@ -154,8 +149,8 @@ class Cards(Application):
 class Arena(Application):
     """One player keeps the world ticking, 20 times a second."""
 
-    def __init__(self, net, shard):
-        super().__init__("arena", net, shard)
+    def __init__(self, net):
+        super().__init__("arena", net)
         self._ticks = []
 
     def connect(self):
@@ -196,43 +191,18 @@ class Arena(Application):
         )
 
 
-class Probe(Actor):
-    """Offers operations to one node only. Without probes, a shard would seem to rest while its
-    few users wait for a replica that is behind."""
-
-    def __init__(self, net, node, cells):
-        super().__init__(f"the probe of {node.name}")
-        self._cells = SharedObject(Connection([node.url], net.genesis), cells, Key.make())
-        #: The times at which its calls have succeeded, and at which they have failed.
-        self.answers, self.failures = [], []
-
-    def step(self):
-        try:
-            self._cells.change(*MUTATORS["swap"], [0, len(self.answers)], t.list(t.u64))
-            self.answers.append(time.monotonic())
-        except SmtError:
-            # Its node may be down or cut off.
-            self.failures.append(time.monotonic())
-
-
 class History(Actor):
     """Runs the clients of the history test. Its own steps copy the object's log before the replicas
     prune it."""
 
-    def __init__(self, net, shard):
+    def __init__(self, net):
         super().__init__("history")
-        self._net, self._nodes, self._address = (
-            net,
-            net.shards[shard],
-            publish(net, shard, net.options.cells),
-        )
+        self._net, self._nodes, self._address = net, net.replicas, publish(net, net.options.cells)
         self._log, self._next = [], "0"
-        # The history needs the ordinals of refused calls. Those of a guest would fail their trial,
-        # and never reach the log.
-        # The key's storage is the weight of its calls while the attackers keep the shard busy.
-        # It is not the developer's key, from which the shard expects calls as costly as publishing.
-        as_developer(net, shard, f"fund --units 256 --gas-money {plan.GAS_AMOUNT}", "caller")
-        self._payer = Key((net.users.home / f"caller-{shard}.key").read_text())
+        # The history needs the ordinals of refused calls. Those of a guest would fail their trial
+        # and never reach the log, so these callers pay for themselves.
+        object_command(net, "caller", f"fund --gas-money {plan.GAS_AMOUNT}")
+        self._payer = Key((net.users.home / "caller.key").read_text())
 
     def start(self):
         self._work = Workload(
@@ -251,7 +221,7 @@ class History(Actor):
 
     def _copy_waits(self):
         self.waits += [
-            (call["method"], call["start"] / 1e9, call["end"] / 1e9)
+            Wait(f"history: {call['method']}", call["start"] / 1e9, call["end"] / 1e9)
             for call in self._work.operations[len(self.waits) :]
         ]
 

@@ -1,25 +1,24 @@
-"""Customers who pay each other across shards and keep their receipts, and an auditor who verifies
-proofs of their accounts."""
+"""Customers who pay each other and keep their receipts, and the audits of their accounts."""
 
 import json
 import random
 
-from smt_client import Key, SmtError, Wallet
+from smt_client import Key, SmtError, Wallet, new_id
 
 from ..launcher import LONG_SECONDS, until
 from ..rig import shard_index
 from . import plan
 from .actor import Actor, same
-from .plan import PREFIX
 
-#: What each customer takes from the faucet.
-GRANT = 500_000
+#: What each person takes from the faucet.
+GRANT = 1_000_000
 #: The prover has the lowest priority.
 PROOF_SECONDS = 600
 
 
 def key_in(shard):
-    while shard_index((key := Key.make()).address(PREFIX), len(plan.SHARDS)) != shard:
+    """Returns a key that the restart will put into this shard."""
+    while shard_index((key := Key.make()).address(plan.PREFIX), plan.RESTARTED_SHARDS) != shard:
         pass
     return key
 
@@ -29,63 +28,129 @@ def flipped(data):
     return data[:middle] + bytes([data[middle] ^ 1]) + data[middle + 1 :]
 
 
+class Person:
+    """A key with money from the faucet. Its wallet begins at the replica with the index `first`."""
+
+    def __init__(self, net, key, first=0):
+        self._net, self._key, self._first, self._genesis = net, key, first, None
+        self.address, self.balance = key.address(plan.PREFIX), GRANT
+        net.users.run(f"smt-node wallet faucet {self.address} --amount {GRANT}")
+
+    @property
+    def wallet(self):
+        """Waits for the new genesis hash while the network is being restarted."""
+        net = self._net
+        genesis = until("the network runs", lambda: net.published, 0.2, 10 * LONG_SECONDS)
+        if genesis != self._genesis:
+            connection = net.connect(net.urls(self.address, self._first))
+            self._genesis, self._wallet = genesis, Wallet(connection, self._key)
+        return self._wallet
+
+    def pay(self, payee, amount):
+        """Repeats a payment that the restart has interrupted, with the same id."""
+        id = new_id()
+        try:
+            payment = self.wallet.pay(payee, amount, id=id, timeout=LONG_SECONDS)
+        except SmtError as error:
+            if error.final or self._net.published == self._genesis:
+                raise
+            payment = self.wallet.pay(payee, amount, id=id, timeout=LONG_SECONDS)
+        self.balance -= amount + plan.FEE
+        return payment
+
+
 class Customers(Actor):
-    """One in each shard. They take turns, and each pays the next."""
+    """One for each shard of the restarted network. They take turns, and each pays the next."""
 
     pause_seconds = 1
 
     def __init__(self, net):
         super().__init__("wallets")
-        self._net, self._keys = net, [key_in(shard) for shard in plan.SHARDS]
-        self.addresses = [key.address(PREFIX) for key in self._keys]
-        self.balances = [GRANT for _ in self._keys]
-        self.connect()
-        for address in self.addresses:
-            net.users.run(f"smt-node wallet faucet {address} --amount {GRANT}")
-
-    def connect(self):
-        net = self._net
-        #: The payments in the current network.
-        self.payments = []
-        self._wallets = [
-            Wallet(net.connect(address), key) for address, key in zip(self.addresses, self._keys)
-        ]
+        self._net, self._payments = net, []
+        self.people = [Person(net, key_in(shard), shard) for shard in range(plan.RESTARTED_SHARDS)]
 
     def step(self):
-        payer, payee = ((len(self.payments) + ahead) % len(self._wallets) for ahead in (0, 1))
-        wallet, amount = self._wallets[payer], random.randint(1, 100)
+        count, amount = len(self._payments), random.randint(1, 100)
+        payer, payee = (self.people[(count + ahead) % len(self.people)] for ahead in (0, 1))
         with self.waiting("payment"):
-            self.payments.append(wallet.pay(self.addresses[payee], amount, timeout=LONG_SECONDS))
-        self.balances[payer] -= amount + plan.LIMITS["fee"]
-        self.balances[payee] += amount
+            self._payments.append(payer.pay(payee.address, amount))
+        payee.balance += amount
 
     def verdicts(self):
-        for payment in self.payments[-len(self._wallets) :]:
-            self._wallets[self.addresses.index(payment.payer)].reach(
-                payment, "credited", timeout=LONG_SECONDS
-            )
-        #: For each customer, a cut that holds the last balance.
-        self.last_epochs = [self._net.settle(address) for address in self.addresses]
+        net, people = self._net, {person.address: person for person in self.people}
+        for payment in self._payments[-len(people) :]:
+            people[payment.payer].wallet.reach(payment, "credited", timeout=LONG_SECONDS)
+        for address in people:
+            net.settle(address)
         yield same(
             "each wallet has what its receipts add up to, at every replica",
-            [{balance} for balance in self.balances],
-            [self._net.balances(address) for address in self.addresses],
+            [{person.balance} for person in self.people],
+            [net.balances(address) for address in people],
             "wallets",
         )
+
+    def receipt_verdicts(self):
+        """Call this before the restart, after which the old keys prove nothing."""
         # It knows only the genesis, and no change of keys.
-        stranger = self._net.connect(self.addresses[0])
-        proven = [_proven(stranger, payment.receipt) for payment in self.payments]
+        stranger = self._net.connect(self._net.urls(self.people[0].address))
         yield same(
             "a stranger accepts every receipt",
-            [payment.id for payment in self.payments],
-            proven,
+            [payment.id for payment in self._payments],
+            [_proven(stranger, payment.receipt) for payment in self._payments],
             "receipts",
         )
-        yield (
-            "control: it refuses a receipt with a flipped bit",
-            not _proven(stranger, flipped(self.payments[-1].receipt)),
-            "",
+        false = flipped(self._payments[-1].receipt)
+        yield "control: it refuses a receipt with a flipped bit", not _proven(stranger, false), ""
+
+    def archive_verdicts(self):
+        """Audits the follower's archive, whose node has been attacked, killed and cut off."""
+        net, newest = self._net, self._net.replicas[0].metric("smt_epoch")
+        until(
+            "the archive has all epochs",
+            lambda: (
+                net.follower.metric("smt_archive_last_epoch") >= newest
+                and net.follower.metric("smt_archive_missing_epochs") == 0
+            ),
+            1,
         )
+
+        def archive(command):
+            line = f"smt-node archive {command} --genesis-hash {net.genesis}"
+            return net.follower.machine.run(line)
+
+        report = archive("verify faucet-archive")
+        yield "the archive verifies from the first epoch on", "verified epochs 1 to" in report, ""
+        person = self.people[0]
+        archive(f"statement faucet-archive {person.address} --out statement")
+        closing = json.loads(archive("verify-statement statement --json"))["closing"]
+        promise = "its statement of a wallet ends with the wallet's balance"
+        yield same(promise, person.balance, int(closing["balance"]), "base units")
+
+    def proof_verdicts(self):
+        users, proven = self._net.users, []
+        for person in self.people:
+            epoch = self._net.settle(person.address)
+            account = until(
+                "a proof covers the last payment",
+                lambda: self._proven_account(person.address, epoch),
+                5,
+                PROOF_SECONDS,
+            )
+            proven.append(int(account["balance"]))
+        balances = [person.balance for person in self.people]
+        yield same("a proof shows each wallet's last balance", balances, proven, "accounts")
+        (users.home / "false.proof").write_bytes(flipped((users.home / "last.proof").read_bytes()))
+        is_refused = users.attempt("smt-node light verify false.proof").returncode != 0
+        yield "control: a proof with a flipped bit is refused", is_refused, ""
+
+    def _proven_account(self, address, epoch):
+        """The follower may have no proof yet, but one that it gives has to be valid."""
+        users = self._net.users
+        (users.home / "last.proof").unlink(missing_ok=True)
+        if users.attempt(f"smt-node light fetch --account {address} --out last.proof").returncode:
+            return None
+        account = json.loads(users.run("smt-node light verify last.proof --json"))["account"]
+        return int(account["epoch"]) >= epoch and account
 
 
 def _proven(connection, receipt):
@@ -93,85 +158,3 @@ def _proven(connection, receipt):
         return connection.verify_receipt(receipt).id
     except SmtError:
         return None
-
-
-class Auditor(Actor):
-    """Keeps a chain of proof files for each customer, in which each file continues the one
-    before."""
-
-    #: A new proof takes longer.
-    pause_seconds = 30
-
-    def __init__(self, net, customers):
-        super().__init__("proofs")
-        self._net, self._customers, self._chains = net, customers, [[] for _ in plan.SHARDS]
-
-    def step(self):
-        for shard, chain in enumerate(self._chains):
-            after = f"--after {shard}-{len(chain) - 1}.proof" if chain else ""
-            # The rehearsal stops shards, so another shard's header may be old.
-            shown = self._fetch(
-                shard,
-                f"{shard}-{len(chain)}.proof",
-                f"--account {self._customers.addresses[shard]}",
-                after,
-                "--max-gap any",
-            )
-            if shown and not (chain and chain[-1]["epochs"] == shown["epochs"]):
-                chain.append(shown)
-
-    def _fetch(self, shard, file, subject, after="", flags=""):
-        """Returns what the file proves. A replica may have none to give, but one that it gives has
-        to be valid."""
-        users, node = self._net.users, random.choice(self._net.shards[shard])
-        (users.home / file).unlink(missing_ok=True)
-        if users.attempt(
-            f"smt-node light fetch {subject} {after} --out {file} --rpc {node.url}"
-        ).returncode:
-            return None
-        return json.loads(users.run(f"smt-node light verify {file} {after} {flags} --json"))
-
-    def _has_reached(self, epochs):
-        self.step()
-        return all(
-            chain and int(chain[-1]["account"]["epoch"]) >= epoch
-            for chain, epoch in zip(self._chains, epochs)
-        )
-
-    def verdicts(self):
-        net, customers, last = self._net, self._customers, self._customers.payments[-1]
-        until(
-            "a proof covers the last payment",
-            lambda: self._has_reached(customers.last_epochs),
-            10,
-            seconds=PROOF_SECONDS,
-        )
-        proven = [int(chain[-1]["account"]["balance"]) for chain in self._chains]
-        yield same(
-            "a proof shows each wallet's last balance", customers.balances, proven, "accounts"
-        )
-        lengths = [len(chain) for chain in self._chains]
-        yield (
-            "in each shard, every proof continues the one before",
-            min(lengths) > 1,
-            f"chains of {', '.join(map(str, lengths))} proofs",
-        )
-        shard = customers.addresses.index(last.payer)
-        shown = until(
-            "the last payment has a proof",
-            lambda: self._fetch(shard, "payment.proof", f"--payment {last.id}"),
-            1,
-        )
-        yield (
-            "a proof shows the last payment",
-            shown["payment"]["id"] == last.id,
-            f"a file of {shown['bytes']:,} bytes",
-        )
-        (net.users.home / "false.proof").write_bytes(
-            flipped((net.users.home / "payment.proof").read_bytes())
-        )
-        yield (
-            "control: a proof with a flipped bit is refused",
-            net.users.attempt("smt-node light verify false.proof").returncode != 0,
-            "",
-        )

@@ -2,116 +2,70 @@
 
 import datetime
 import os
-import statistics
-import time
 import traceback
 
-from . import health, plan
+from . import plan, waits
 
-WORDS = {True: "holds", False: "**FAILED**", None: "not judged"}
+WORDS = {True: "holds", False: "**FAILED**"}
 
 
 class Report:
     def __init__(self):
-        self._verdicts, self._sections, self.faults = [], [], []
+        self._verdicts, self._phases = [], []
+        #: What this run was made with, each with its name.
+        self.setting = [("machine", f"{len(os.sched_getaffinity(0))} cores for everything")]
 
     @property
     def has_passed(self):
-        return all(holds is not False for _, holds, _ in self._verdicts)
+        return all(holds for _, holds, _ in self._verdicts)
 
     def check(self, promise, holds, seen):
         self._verdicts.append((promise, holds, seen))
         print(f"{WORDS[holds].strip('*'):10} {promise}{': ' if seen else ''}{seen}", flush=True)
 
-    def collect(self, name, verdicts):
+    def collect(self, name, verdicts, prefix=""):
         """A check that cannot be made has failed."""
         try:
-            for verdict in verdicts:
-                self.check(*verdict)
+            for promise, holds, seen in verdicts:
+                self.check(prefix + promise, holds, seen)
         except Exception as error:
             traceback.print_exc()
-            self.check(f"{name}: all checks are made", False, repr(error))
+            self.check(f"{prefix}{name}: all checks are made", False, repr(error))
 
-    def add_waits(self, waits):
-        """`waits` has a name, a beginning and an end for each call of the users."""
-        seconds = {}
-        for name, start, end in waits:
-            seconds.setdefault(name, []).append(end - start)
+    def judge_waits(self, phases, payments, calls, outages=(), prefix=""):
+        """Checks the bounds on waits, and adds these phases to the table."""
         kinds = [
-            (name, len(times), f"{statistics.median(times):.2f}", f"{max(times):.1f}")
-            for name, times in seconds.items()
+            ("payment", payments, plan.PAYMENT_SECONDS_MAX),
+            ("call", calls, plan.CALL_SECONDS_MAX),
         ]
-        longest = sorted(waits, key=lambda wait: wait[1] - wait[2])[:20]
-        self._sections += [
-            "## What users waited",
-            "A wait includes the client's search for a node that works, and any time in which all "
-            "replicas were down.",
-            _table(("call", "count", "median, s", "longest, s"), kinds),
-            _table(
-                ("longest waits", "from second", "seconds"),
-                [(name, round(start), f"{end - start:.1f}") for name, start, end in longest],
-            ),
-        ]
+        self.collect("waits", (waits.verdict(*kind, outages, phases) for kind in kinds), prefix)
+        columns = [map(_cells, waits.by_phase(each, phases)) for _, each, _ in kinds]
+        for phase, of_payments, of_calls in zip(phases, *columns):
+            self._phases.append((phase.name, *of_payments, *of_calls, phase.remark))
 
-    def add_usage(self, nodes, seconds):
-        def peaks(samples, what):
-            return ", ".join(
-                str(int(max(health.values(part, what), default=0)) >> 20)
-                for part in health.quarters(samples, seconds)
-            )
-
-        def usage(samples):
-            return (
-                peaks(samples, "memory"),
-                peaks(samples, "disk"),
-                f"{health.cpu_seconds(samples) / seconds:.2f}",
-            )
-
-        rows = [(name, *usage(samples)) for name, samples in nodes.items()]
-        text = f"Sizes are the peak of each quarter, in MiB. The script with its users took {time.process_time() / seconds:.2f} cores."
-        self._sections += [
-            "## Memory, disk and CPU",
-            text,
-            _table(("node", "memory", "disk", "cores"), rows),
-        ]
-
-    def text(self, seconds, slower, version, previous):
+    def text(self):
         outcome = "passed" if self.has_passed else "failed"
-        too_short = (
-            " It was too short to judge growth." if seconds < health.GROWTH_SECONDS_MIN else ""
-        )
-        setting = [
-            ("program", f"`{version}`, upgraded from {f'`{previous}`' if previous else 'itself'}"),
-            (
-                "machine",
-                f"{len(os.sched_getaffinity(0))} cores for all nodes, the prover, the users and the attackers",
-            ),
-            (
-                "network",
-                f"3 shards of 4 replicas; epochs of {plan.EPOCH_MS} ms, of which {plan.retained_epochs(seconds)} are kept",
-            ),
-            ("delay", f"{plan.DELAY_MS} to {plan.DELAY_MS + plan.JITTER_MS} ms each way"),
-            ("limits", ", ".join(f"`{name}` {value:,}" for name, value in plan.LIMITS.items())),
-            ("payments", f"{plan.payments_per_second(slower)} a second in each shard"),
-            (
-                "attacks",
-                f"on shard {plan.ATTACKED_SHARD}, with requests at 1/{plan.attacks_slower(slower)} of the rate of `scripts/bench hostile`",
-            ),
-            ("faults", f"a kill, a cut or a wrong clock lasts {plan.fault_seconds(seconds)} s"),
-        ]
+        checks = [(promise, WORDS[holds], seen) for promise, holds, seen in self._verdicts]
+        head = ("phase", "payments", "p99", "longest", "calls", "p99", "longest", "remark")
         parts = [
             "# Report of the rehearsal",
-            f"**A rehearsal of {seconds // 60} minutes {outcome}** on {datetime.date.today()}.{too_short}",
-            _table(("what", "in this run"), setting),
+            f"**The rehearsal {outcome}** on {datetime.date.today()}.",
+            _table(("what", "in this run"), self.setting),
             "## Checks",
-            _table(
-                ("promise", "verdict", "seen"),
-                [(promise, WORDS[holds], seen) for promise, holds, seen in self._verdicts],
-            ),
-            "## Faults",
-            _table(("second", "fault", "seconds until all nodes were ready"), self.faults),
+            _table(("promise", "verdict", "seen"), checks),
+            "## Waits",
+            "A wait is in seconds. It includes the client's search for a node that works, and here "
+            "also any time without a quorum.",
+            _table(head, self._phases),
         ]
-        return "\n\n".join(parts + self._sections) + "\n"
+        return "\n\n".join(parts) + "\n"
+
+
+def _cells(own):
+    if not own:
+        return 0, "–", "–"
+    count, longest = sum(wait.count for wait in own), max(wait.seconds() for wait in own)
+    return f"{count:,}", f"{waits.p99(own):.2f}", f"{longest:.2f}"
 
 
 def _table(head, rows):

@@ -5,27 +5,28 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from uuid import UUID
 
+from smt_client import Key
 from smt_client.key import address_bytes
 from smt_client.payment import Record, Terms
 
 from ..launcher import until
 from . import plan
 from .actor import Actor, same
-from .money import GRANT, key_in
+from .money import GRANT
 
 #: The amounts of the two rivals. The payer's balance tells which of them was applied.
 AMOUNTS = (1, 2)
 
 
 class Rivals(Actor):
-    """Signs two payments with one seq, and submits them to different replicas at the same time. The
-    payer is in the liar's shard, so for a while one replica votes for both."""
+    """Signs two payments with one seq, and submits them to different replicas at the same time. For
+    a while, the liar votes for both."""
 
     def __init__(self, net):
         super().__init__("rival payments")
-        self._net, self._key = net, key_in(plan.LIARS_SHARD)
+        self._net, self._key = net, Key.make()
         self._payer = self._key.address(plan.PREFIX)
-        self._payee = key_in(plan.LIARS_SHARD).address(plan.PREFIX)
+        self._payee = Key.make().address(plan.PREFIX)
         self._nodes = net.replicas_of(self._payer)
         self._network = self._nodes[0].insist("smt_nodeInfo")["network"]
         net.users.run(f"smt-node wallet faucet {self._payer} --amount {GRANT}")
@@ -48,7 +49,7 @@ class Rivals(Actor):
             return account and int(account["next_seq"]) > seq and account
 
         balance = int(until(f"seq {seq} is decided", account_after_the_seq, 0.5)["balance"])
-        paid = 0 if balance == self._balance else self._balance - balance - plan.LIMITS["fee"]
+        paid = 0 if balance == self._balance else self._balance - balance - plan.FEE
         if paid not in (0, *AMOUNTS) or final - {paid}:
             raise RuntimeError(f"seq {seq} has paid {paid}, and these amounts were final: {final}")
         self._paid.append(paid)

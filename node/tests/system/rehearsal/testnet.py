@@ -5,6 +5,7 @@ import re
 import shlex
 import shutil
 import tomllib
+from concurrent.futures import ThreadPoolExecutor
 
 from smt_client import Connection
 
@@ -12,9 +13,16 @@ from ..launcher import ROOT, until
 from ..rig import Machine, Network, Node
 from . import plan
 
-FOUNDING, RESTART = (
-    (ROOT / f"docs/operate/{page}.md").read_text() for page in ("found-a-testnet", "restart")
-)
+FOLLOWER_PORT = 9500
+
+
+def _page(name, shards):
+    """Returns a page of the book, rewritten for a network of so many shards."""
+    text = (ROOT / f"docs/operate/{name}.md").read_text()
+    return re.sub(r"(--seats|shards =) \d+", rf"\1 {shards}", text)
+
+
+FOUNDING, RESTART = _page("found-a-testnet", 1), _page("restart", plan.RESTARTED_SHARDS)
 
 
 def find(pattern, text):
@@ -24,21 +32,16 @@ def find(pattern, text):
 
 
 def book_command(page, words):
-    return find(rf"\$ (smt-node {words} .*)", page)
-
-
-def wait_until_ready(nodes):
-    for node in nodes:
-        node.wait_until_ready()
+    return find(rf"^\w+\$ .*?(smt-node {words} .*)", page)
 
 
 def spawn(machine, name, line, ready=None):
-    return machine.spawn(name, *shlex.split(line), ready=ready, nice=plan.NICE)
+    return machine.spawn(name, *shlex.split(line), ready=ready)
 
 
 class Testnet(Network):
-    """The machines and their nodes. Ada coordinates, keeps the archives and runs the public
-    follower. Joe runs the archivist, a follower with a second archive of one shard."""
+    """The machines and their nodes. Ada coordinates, and runs the follower with the faucet, the
+    prover and the archive."""
 
     def __init__(self, stack, options):
         self.options, self.program = options, options.release / "bin/smt-node"
@@ -46,15 +49,16 @@ class Testnet(Network):
         stack.enter_context(self)
         bench = options.release / "bin/smt-bench"
         self.bench = shlex.quote(str(bench))
-        names = [*plan.OPERATORS, "attackers"]
-        *self.operators, self.attackers = (
-            self._machine(name, number) for number, name in enumerate(names)
-        )
+        generators = [f"generator-{number}" for number in range(1, plan.GENERATORS + 1)]
+        names = [*plan.OPERATORS, *generators, "attackers"]
+        *others, self.attackers = (self._machine(name, at) for at, name in enumerate(names))
+        self.operators, self.generators = others[: len(plan.OPERATORS)], others[-plan.GENERATORS :]
         self.users = self._machine("users")
         self.users.install(self.program)
-        self._connections = []
+        #: The genesis hash that users know. It is None while the network is being restarted.
+        self.published = None
         delay = ["--delay-ms", plan.DELAY_MS, "--jitter-ms", plan.JITTER_MS]
-        self.shape(len(names), bench, "--mtu", 9000, *delay, nice=plan.NICE)
+        self.shape(len(names), bench, "--mtu", 9000, *delay)
 
     def _machine(self, name, number=None):
         machine = Machine(self.stack, self.folder / name, number)
@@ -65,42 +69,49 @@ class Testnet(Network):
         """Funds the accounts, and starts all nodes."""
         for operator in self.operators:
             operator.install(self.options.previous or self.program)
-            operator.env |= plan.settings(self.options.seconds)
-        ada, *_, joe = self.operators
+            # The only setting that is not shipped. It lets the attackers claim many addresses.
+            operator.env["SMT_RPC_PROXIES"] = self.attackers.host
+        ada = self.operators[0]
         self._faucet = find(r"^address +(\w+)", ada.run(book_command(FOUNDING, "faucet --new")))
         if self.options.keys:
             self._reuse_proof_keys(self.options.keys)
         else:
             ada.run(book_command(FOUNDING, "zk setup"))
         balances = "".join(f"{account} = {plan.BALANCE}\n" for account in accounts)
-        self._build(FOUNDING, f"{self._description(FOUNDING)}[accounts]\n{balances}")
-        self._start(FOUNDING)
-        command = f"{_run(FOUNDING)} --follow {plan.ARCHIVED_SHARD} --archive archive"
-        self.archivist = _node("archivist", joe, command, 9500)
-        self.archivist.start()
-        self.followers.append(self.archivist)
+        self._describe(FOUNDING, f"[accounts]\n{balances}")
+        summaries = [each.run(book_command(FOUNDING, "genesis build")) for each in self.operators]
+        self._agree(summaries, r"^genesis +(\w+)")
+        self.memory_bound = int(find(r"(\d+) GiB of memory", summaries[0])) << 30
+        run = find(r'run\(\) \{ (.*) "\$@"', FOUNDING)
+        self._place(run)
+        for node in self.replicas:
+            node.permit_first_start()
+        flags = find(r"\$ .*run (--faucet-key .*) --state", FOUNDING)
+        self._start(f"{run} {flags} --archive faucet-archive")
 
     def restart(self):
-        """Continues the stopped network with nine shards."""
-        for connection in self._connections:
-            connection.close()
-        for operator in self.operators:
-            operator.run(book_command(RESTART, "genesis export"))
-        for sender, file in [
-            (operator, f"exports/{file.name}")
-            for operator in self.operators
-            for file in (operator.home / "exports").iterdir()
-        ]:
-            self.send(sender, file)
-        old_home = self.operators[0].home
+        """Follows "A planned restart". Returns the old nodes, which it has stopped."""
+        old_nodes, old_home = self.nodes, self.operators[0].home
         for operator in self.operators:
             operator.home /= "second"
             operator.home.mkdir()
         # The size of the committees stays, so the key for proofs still fits.
         self._reuse_proof_keys(old_home)
-        description = self._description(RESTART).replace("OLD-HASH", self.genesis)
-        self._build(RESTART, f"epoch_ms = {plan.RESTARTED_EPOCH_MS}\n{description}")
-        self._start(RESTART)
+        self._describe(RESTART.replace("OLD-HASH", self.genesis))
+        line = book_command(RESTART, "restart")
+        fingerprint = self._as(self.operators[0], line).split()[-1]
+        self.published = None
+        with ThreadPoolExecutor() as pool:
+            confirm = f"{line} --confirm {fingerprint}"
+            summaries = list(pool.map(lambda each: self._as(each, confirm), self.operators))
+        self._agree(summaries, r"new genesis hash is (\w+)")
+        self.stop(*old_nodes)
+        self._place(find(r"do (smt-node run .*?) --keys", RESTART))
+        for node in self.replicas:
+            node.command += ["--archive", f"{node.state}/archive"]
+        follower = book_command(RESTART, "run --faucet-key")
+        self._start(re.sub(r" --state \S+| --rpc .*", "", follower))
+        return old_nodes
 
     def send(self, sender, file):
         for other in set(self.operators) - {sender}:
@@ -110,20 +121,13 @@ class Testnet(Network):
         """Returns the operator's nodes that are meant to be running."""
         return [node for node in self.running() if node.machine is operator]
 
-    def seats_of(self, operator):
-        """Returns the operator's replica of each shard."""
-        return [node for node in self.replicas if node.machine is operator]
+    def urls(self, address, first=0):
+        """Returns the endpoints of an address's shard, from the replica with the index `first`."""
+        urls = [node.url for node in self.replicas_of(address)]
+        return urls[first:] + urls[:first]
 
-    def connect(self, address, first=0, via=None):
-        """Connects to the replicas of an address's shard. The client begins at the node `via`, or
-        else at the replica with the index `first`. As the book advises, it has one endpoint on each
-        machine."""
-        nodes = self.replicas_of(address)
-        if via:
-            nodes = [via, *(node for node in nodes if node.machine is not via.machine)]
-        urls = [node.url for node in [*nodes[first:], *nodes[:first]]]
-        self._connections.append(Connection(urls, self.genesis))
-        return self._connections[-1]
+    def connect(self, urls):
+        return self.stack.enter_context(Connection(urls, self.genesis))
 
     def settle(self, address):
         """Waits until all replicas of an address's shard have a cut with everything that is final
@@ -148,70 +152,52 @@ class Testnet(Network):
         for name in ("proof.vk", "proving-keys"):
             (self.operators[0].home / name).symlink_to((folder / name).resolve(strict=True))
 
-    def _description(self, page):
-        text = find(r"```toml\n([^`]*)", page).replace("smttest1…", self._faucet)
-        limits = "".join(f"{name} = {value}\n" for name, value in plan.LIMITS.items())
-        return f"{text}[limits]\n{limits}"
+    def _as(self, operator, line):
+        """Runs a line with the variables that the book gives each operator."""
+        return operator.run(f"name={operator.name} address={operator.host}:9400; {line}")
 
-    def _build(self, page, description):
-        """Each operator makes keys, and then builds the genesis."""
+    def _describe(self, page, more=""):
+        """Each operator makes keys, and Ada sends the description to all."""
         for operator in self.operators:
-            variables = f"name={operator.name} address={operator.host}:9400"
-            operator.run(f"{variables}; {book_command(page, 'genesis operator')}")
+            self._as(operator, book_command(page, "genesis operator"))
             self.send(operator, f"{operator.name}.operator")
-        ada = self.operators[0]
-        (ada.home / "aurora.toml").write_text(description)
+        ada, text = (
+            self.operators[0],
+            find(r"```toml\n([^`]*)", page).replace("smttest1…", self._faucet),
+        )
+        (ada.home / "aurora.toml").write_text(
+            f"{text}[limits]\nunit_price = {plan.UNIT_PRICE}\n{more}"
+        )
         self.send(ada, "aurora.toml")
         self.send(ada, "proof.vk")
-        summaries = [each.run(book_command(page, "genesis build")) for each in self.operators]
-        self.genesis, *others = {find(r"^genesis +(\w+)", summary) for summary in summaries}
+
+    def _agree(self, summaries, hash_pattern):
+        self.genesis, *others = {find(hash_pattern, summary) for summary in summaries}
         if others:
             raise RuntimeError("the operators have built different genesis files")
         self.supply = int(find(r"^money +(\d+)", summaries[0]))
-        self.bounds = {
-            what: _bytes(find(rf"(\d+ [MG])iB of {what}", summaries[0]))
-            for what in ("memory", "disk")
-        }
 
-    def _start(self, page):
-        ada, shards = self.operators[0], {}
-        self.addresses = {}
-        for seat in tomllib.loads((ada.home / "net/network.toml").read_text())["replica"]:
-            name = f"{seat['shard']}-{seat['replica']}"
+    def _place(self, command):
+        """Makes a replica for each seat of the address book."""
+        shards, self.addresses = {}, {}
+        book = tomllib.loads((self.operators[0].home / "net/network.toml").read_text())
+        for seat in book["replica"]:
             machine = self.operators[plan.OPERATORS.index(seat["operator"])]
-            archive = "--archive archive" if machine is ada else ""
-            port = int(find(r":(\d+)", seat["rpc"]))
-            node = _node(name, machine, f"{_run(page)} {archive}", port, f"keys/{seat['keys']}")
-            node.settings = plan.REPLICA_SETTINGS
-            if name.startswith(f"{plan.ATTACKED_SHARD}-"):
-                node.nice = plan.ATTACKED_NICE
-            node.admin(*find(r"smt-node (init --first-start) --state", page).split())
+            name, port = f"{seat['shard']}-{seat['replica']}", int(find(r":(\d+)", seat["rpc"]))
+            state = f"state/{seat['keys'].removesuffix('.key')}"
+            node = Node(name, machine, port, f"keys/{seat['keys']}", state)
+            node.command = shlex.split(command)
             shards.setdefault(seat["shard"], []).append(node)
             self.addresses[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
-        flags = find(r"\$ .*run (--faucet-key .*) --state", page)
-        self.follower = _node("faucet", ada, f"{_run(page)} {flags}", 9500)
-        # So each stranger has an address of their own at the follower, with the usual limits.
-        self.follower.settings = {"SMT_RPC_PROXIES": self.attackers.host}
-        self.shards, self.followers = list(shards.values()), [self.follower]
+        self.shards = list(shards.values())
+
+    def _start(self, followers_command):
+        self.follower = Node("faucet", self.operators[0], FOLLOWER_PORT, state="state/faucet")
+        self.follower.command, self.followers = shlex.split(followers_command), [self.follower]
         for node in self.nodes:
             node.start()
-        wait_until_ready(self.nodes)
+        self.wait_until_ready()
         self.users.run(
             f"smt-node network add aurora {self.follower.url} --genesis-hash {self.genesis}"
         )
-
-
-def _node(name, machine, line, port, keys=None):
-    node = Node(name, machine, port, keys, f"state/{name}")
-    node.command, node.nice = shlex.split(line), plan.NICE
-    return node
-
-
-def _run(page):
-    """Returns the command with which a page starts a node."""
-    return find(r'run\(\) \{ (.*) "\$@"', page)
-
-
-def _bytes(size):
-    number, unit = size.split()
-    return int(number) << {"M": 20, "G": 30}[unit]
+        self.published = self.genesis

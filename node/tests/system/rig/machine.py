@@ -3,7 +3,6 @@
 import contextlib
 import os
 import shlex
-from pathlib import Path
 
 from .. import launcher
 from ..launcher import HOST, Failed
@@ -49,26 +48,16 @@ class Machine:
             raise Failed(f"{self.name}$ {line}: {done.stdout[-4000:]}{done.stderr[-4000:]}")
         return done.stdout.strip()
 
-    def spawn(self, name, *command, ready=None, nice=None, settings=None, **options):
+    def spawn(self, name, *command, ready=None, settings=None, **options):
         """Starts a program with its output in NAME.log, and waits until it has printed the word
-        `ready`. `settings` are further variables, and `options` those of `launcher.Process`.
-
-        With `nice`, the program gets a session of its own, because Linux divides busy cores among
-        sessions by that value (see "The autogroup feature" in sched(7)). Otherwise, a replica that
-        catches up on all its threads would starve the nodes of other machines.
-        """
+        `ready`. `settings` are further variables, and `options` those of `launcher.Process`."""
         defaults = {
             "log": self.home / f"{name}.log",
             "cwd": self.home,
             "env": self.env | (settings or {}),
-            "start_new_session": nice is not None,
         }
         process = launcher.Process(*self._enter, *command, **defaults | options)
         self._stack.enter_context(process)
-        if nice is not None:
-            # Not every kernel has this feature.
-            with contextlib.suppress(FileNotFoundError):
-                Path(f"/proc/{process.pid}/autogroup").write_text(str(nice))
         if ready:
             process.wait_for(ready)
         return process

@@ -20,8 +20,6 @@ class Node:
         self.command = ["smt-node", "run", "--genesis", "net/genesis.bin"]
         #: Its variables, beside those of its machine.
         self.settings = {}
-        #: See `Machine.spawn`.
-        self.nice = None
         #: Without a port for peers, it takes that of the address book.
         self.peer_port, self.peer_id = None, None
         #: The nodes that it calls first, each with the port at which it reaches them.
@@ -72,7 +70,7 @@ class Node:
         """The flags and settings hold for this start only."""
         settings = self.settings | (settings or {})
         self.process = self.machine.spawn(
-            self.name, *self.words(*flags), nice=self.nice, settings=settings, **options
+            self.name, *self.words(*flags), settings=settings, **options
         )
 
     def admin(self, *words):
