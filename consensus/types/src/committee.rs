@@ -291,7 +291,7 @@ mod tests {
 
     #[test]
     fn quorums_are_those_of_the_fault_model() {
-        for (size, expected) in [(3, 2), (4, 3), (9, 7), (27, 19)] {
+        for (size, expected) in [(3, 2), (4, 3), (5, 4), (6, 5), (9, 7), (27, 19)] {
             assert_eq!(quorum(size), expected);
         }
     }

@@ -1,7 +1,8 @@
 //! How batches and their certificates travel in a committee of three.
 
-use smt_consensus::Stage;
+use smt_consensus::{RESERVE, Stage};
 use smt_sim::lab::{Lab, Mail, pay};
+use smt_sim::shape::{PRICED, shape_with};
 use smt_types::BatchNumber;
 use smt_types::message::Message;
 
@@ -124,4 +125,23 @@ fn checking_ahead_covers_what_the_gate_checks_and_no_batch_of_an_unknown_committ
     let passed = messages.map(|(from, message)| gate.message(lab.places[from].id, message).is_ok());
     assert_eq!((passed, ahead.len()), ([true, false, true], 6));
     assert_eq!(ahead, *asked.0.lock().unwrap());
+}
+
+/// The numbers are those of docs/concepts/guarantees.md. Sieges check that a queue keeps to its
+/// limit.
+#[test]
+fn queues_and_batches_have_the_documented_limits() {
+    let mut lab = Lab::of(&shape_with(0, 3, PRICED));
+    assert_eq!(lab.hold_max + RESERVE, 10_256);
+    let (payer, payee) = (lab.shape.patrons[0], lab.owner(0, 1).address);
+    // These wait for seq 0, and are then all ready at once.
+    (1..1_100).for_each(|seq| lab.submit(0, &pay(&payer, seq, payee, 1)));
+    assert_eq!(lab.replica(0).queued(), 1_024);
+    lab.submit(0, &pay(&payer, 0, payee, 1));
+    lab.pass(5_000);
+    let sizes = lab.mail.iter().filter_map(|mail| match &mail.message {
+        Message::Batch(batch, _) => Some(batch.payments.len()),
+        _ => None,
+    });
+    assert_eq!(sizes.max(), Some(1_024));
 }

@@ -56,3 +56,16 @@ fn a_later_key_votes_only_from_a_store_that_waited_for_its_seat() {
     let voting = lab.replica(new).voting();
     assert!(matches!(voting, Voting::No(why) if why.contains("had the seat before")), "{voting:?}");
 }
+
+#[test]
+fn a_restarted_replica_votes_only_once_it_forms_a_quorum_with_the_peers_that_have_answered() {
+    for (size, needed) in [(3, 1), (4, 2), (9, 6)] {
+        let mut lab = Lab::with(0, size);
+        lab.restart(0);
+        for peers in 0..=needed {
+            lab.live(50_000, |mail| mail.to != 0 || mail.from <= peers);
+            let votes = *lab.replica(0).voting() == Voting::Yes;
+            assert_eq!(votes, peers == needed, "{peers} peers of a committee of {size}");
+        }
+    }
+}

@@ -102,6 +102,17 @@ fn a_dead_relay_delays_only_the_credits_whose_route_it_lies_on() {
     }
 }
 
+/// The way from 0.0.0 to 1.1.1 has three hops, and the payer's cut is the first.
+#[test]
+fn each_hop_takes_one_epoch() {
+    const HOME: usize = 13;
+    let mut trial = shrunk(3);
+    let id = pay_across(&mut trial, 0, HOME);
+    trial.lab.live(4 * SECOND + SECOND / 2, |_| true);
+    assert_eq!(trial.lab.replica(3 * HOME).decided(), Epoch(4));
+    assert_eq!(credited(&trial.lab, 3 * HOME), [id]);
+}
+
 /// The keys of shard 0.0 sign one credit. Shards are given by their numbers: 0 to 2 form the first
 /// district, and 3 is 1.0.
 #[test]

@@ -10,7 +10,7 @@ use smt_sim::lab::Mail;
 use smt_sim::random::Random;
 use smt_sim::shape::shape_with;
 use smt_types::cut::Proposal;
-use smt_types::report::{MAX_CONTESTED, Report, SourceCount};
+use smt_types::report::{Report, SourceCount};
 use smt_types::vote::Vote;
 use smt_types::{Address, Batch, Bitmap, Excerpt, Limits, SignedPayment};
 
@@ -251,8 +251,8 @@ fn a_liar_cannot_stretch_a_run_over_another_payer_s_room_or_void_alone() {
         );
     }
     lab.live(1_200_000, |_| true);
-    let half = MAX_CONTESTED as u64 / 2;
-    assert_eq!([0, 1, 2].map(|owner| next_seq(&lab, 0, owner)), [half, half, 0]);
+    // A cut voids at most 1,024 seqs.
+    assert_eq!([0, 1, 2].map(|owner| next_seq(&lab, 0, owner)), [512, 512, 0]);
 }
 
 #[test]

@@ -135,3 +135,29 @@ fn cuts_without_a_certified_header_are_counted_across_a_restart() {
     lab.live(3 * SECOND, |_| true);
     assert_eq!(lab.replica(0).uncertified(), 0);
 }
+
+/// Epochs begin at whole seconds. The crashed replica would have proposed two of these eight cuts.
+#[test]
+fn a_crash_of_one_of_four_delays_no_payment_and_one_cut_in_four_by_half_a_second() {
+    for dead in 0..4 {
+        let mut lab = Lab::with(0, 4);
+        lab.stop(dead);
+        let (gateway, payer, payee) = ((dead + 1) % 4, lab.owner(0, 0), lab.owner(0, 1).address);
+        let mut late_cuts = 0;
+        for tenth in 1..=86 {
+            let payment = pay(&payer, tenth - 1, payee, 1);
+            lab.submit(gateway, &payment);
+            // This is shorter than any timeout.
+            lab.live(40_000, |_| true);
+            let is_final = lab.stages(gateway, Stage::Final).contains(&payment.payment.id());
+            assert!(is_final, "replica {dead} is down, and payment {tenth} waits");
+            lab.live(60_000, |_| true);
+            match tenth % 10 {
+                1 => late_cuts += tenth / 10 - epoch(&lab, gateway),
+                6 => assert_eq!(epoch(&lab, gateway), tenth / 10, "replica {dead} is down"),
+                _ => {}
+            }
+        }
+        assert!(late_cuts <= 2, "replica {dead} is down, and {late_cuts} cuts are late");
+    }
+}
