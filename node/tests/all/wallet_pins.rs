@@ -4,7 +4,7 @@ use crate::support::net::LONG;
 use crate::support::paynode::{PayNode, payer};
 use crate::support::serve::serve;
 use smt_client::Stage;
-use smt_types::{Address, Amount, Canonical as _, Digest, NetworkId, Purpose, Seq};
+use smt_types::{Address, Amount, Canonical as _, Digest, NetworkId, NetworkKind, Purpose, Seq};
 use smt_wallet::ids::Request;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
@@ -82,4 +82,16 @@ fn network_of_value_is_named_by_its_hash() {
     let named = tempfile::tempdir().unwrap();
     Network::pin(named.path(), hash, &node.genesis.to_bytes()).unwrap();
     contact(named.path(), &node, None).unwrap();
+}
+
+#[test]
+fn test_network_is_named_by_its_hash() {
+    let (dir, mut node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    node.genesis.network = NetworkKind::Test.number_from(7);
+    node.genesis.purpose = Purpose::Test(None);
+    let node = Arc::new(node);
+    let refused = contact(dir.path(), &node, None);
+    assert!(matches!(refused, Err(NetworkError::Unnamed(_))), "{refused:?}");
+    let hash = smt_wallet::network::genesis_hash(&node.genesis).unwrap();
+    contact(dir.path(), &node, Some(hash)).unwrap();
 }

@@ -69,7 +69,7 @@ fn reader(network: &Network) -> impl Fn(&[u8]) -> Result<Verified, Refused> + us
 fn a_proof_file_is_refused_with_any_bit_flipped_and_for_another_genesis() {
     let (network, file) = proven();
     let check = reader(&network);
-    assert_eq!(file.len(), smt_verify::PROOF_FILE_BYTES);
+    assert_eq!((file.len(), smt_verify::PROOF_FILE_BYTES), (326, 326));
     let Verified { state, time_us, .. } = check(&file).unwrap();
     assert_eq!((state.epochs, time_us, state.supply), (2, 0, 3000));
     assert_eq!(state.global_root, *network.proof().claim.root.as_bytes());

@@ -173,6 +173,6 @@ fn three_steps_and_a_join_prove_81_shards() {
 
     let origin = smt_zk::Origin { keys: keys.hash(), ..network.origin };
     let file = origin.proof_file(&top).unwrap();
-    assert!(file.len() <= 400, "{} bytes", file.len());
+    assert_eq!(file.len(), 326);
     assert!(smt_verify::verify_development(&file, origin.hash().as_bytes()).is_ok());
 }

@@ -77,7 +77,8 @@ async fn concurrent_calls_of_a_key_keep_their_order() {
 
 #[tokio::test]
 async fn a_call_expires_by_the_time_of_its_objects_shard() {
-    let time_us = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() * 1_000_000 + 7_200_000_000;
+    // The shard is almost a day ahead.
+    let time_us = (SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() + 86_000) * 1_000_000;
     let ahead = move |call: &Value| vec![result(call, json!({ "time_us": time_us.to_string() }))];
     let stand_in =
         StandIn::new(move |call| (call["method"] == "smt_getTime").then(|| ahead(call))).await;
