@@ -194,6 +194,7 @@ fn behaviour(
         Arc::clone(shared),
         Arc::clone(&config.admission),
         others_max,
+        config.reserved_peers.clone(),
         config.ask_only,
     );
     Ok(Behaviour { member_protocols, ping: ping::Behaviour::new(ping), other_exchange })

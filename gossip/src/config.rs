@@ -43,6 +43,9 @@ pub struct SwarmConfig {
     /// The gossip topics to subscribe to, at most [`TOPICS_MAX`]. The swarm neither receives nor
     /// publishes on other topics.
     pub topics: Vec<String>,
+    /// The non-members that always find room. The newest connection of each does not count towards
+    /// [`Limits::other_peers_max`], and is never closed to make room for another.
+    pub reserved_peers: Vec<PeerId>,
     /// The limits on memory and waiting times.
     pub limits: Limits,
 }
@@ -65,6 +68,7 @@ impl SwarmConfig {
             ask_only: false,
             loopback: true,
             topics: topics.iter().map(|&topic| topic.to_owned()).collect(),
+            reserved_peers: Vec::new(),
             limits: Limits::default(),
         }
     }
@@ -121,6 +125,7 @@ pub struct Limits {
     pub reading_bytes_max: usize,
     /// The maximum number of inbound connections from peers that are not committee members. Above
     /// the limit, the swarm closes a connection of the IP network that has the most.
+    /// [`SwarmConfig::reserved_peers`] come on top.
     pub other_peers_max: u32,
     /// The maximum number of requests in progress for each non-member's connection. Further ones
     /// are refused. Requests that outlive their connection count against the connection that

@@ -46,8 +46,8 @@ pub struct RunCommand {
     /// /ip4/ADDRESS/tcp/PORT/p2p/PEER or /dns4/NAME/tcp/PORT/p2p/PEER. May be repeated.
     #[arg(long = "bootnode", value_name = "MULTIADDR")]
     bootnodes: Vec<String>,
-    /// On a closed network, serve the node with this peer id even though it has no seat, as a
-    /// follower needs. That node can then read everything. May be repeated.
+    /// Always keep room for the follower with this peer id, so that strangers cannot crowd it out.
+    /// A closed network serves only such followers, and they can read everything. May be repeated.
     #[arg(long, value_name = "PEER")]
     admit: Vec<String>,
     /// Address that peers reach this replica at, if it differs from --listen. May be repeated.

@@ -7,7 +7,7 @@
 //! wrapped behaviour never sees them.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::{BTreeSet, HashMap, VecDeque},
     net::IpAddr,
     sync::{Arc, Mutex, PoisonError},
     task::{Context, Poll},
@@ -81,11 +81,17 @@ enum Requester {
 /// Among equally crowded networks, it takes the oldest connection in the newer half of `others`. So
 /// the earliest peers cannot lock everybody else out, and a stream of newcomers cannot displace all
 /// who were there before.
-fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
-    if others.len() <= max {
+///
+/// The newest connection of each `reserved` peer is neither counted nor removed. Its older ones are
+/// treated like a stranger's, because one peer could otherwise open any number of connections.
+fn make_room(others: &mut Vec<OtherPeer>, max: usize, reserved: &[PeerId]) -> Option<OtherPeer> {
+    let newest = |peer: &PeerId| others.iter().rposition(|other| other.peer == *peer);
+    let exempt: BTreeSet<usize> = reserved.iter().filter_map(newest).collect();
+    if others.len() <= max.saturating_add(exempt.len()) {
         return None;
     }
-    let ranked = others.iter().enumerate().map(|(at, other)| ((at < max / 2, at), other.from));
+    let counted = others.iter().enumerate().filter(|(at, _)| !exempt.contains(at));
+    let ranked = counted.enumerate().map(|(nth, (at, other))| ((nth < max / 2, at), other.from));
     let (_, loser) = most_crowded(ranked)?;
     Some(others.remove(loser))
 }
@@ -99,6 +105,7 @@ pub(crate) struct MembersOnly<B> {
     members: Vec<Member>,
     others: Vec<OtherPeer>,
     others_max: usize,
+    reserved: Vec<PeerId>,
     closing: VecDeque<(ConnectionId, PeerId)>,
     /// Whether this node is itself outside every committee, in which case `B` runs on no
     /// connection.
@@ -111,10 +118,22 @@ impl<B> MembersOnly<B> {
         shared: Arc<Shared>,
         admission: Arc<dyn Admission>,
         others_max: usize,
+        reserved: Vec<PeerId>,
         ask_only: bool,
     ) -> Self {
         let (requests, members, others, closing) = Default::default();
-        Self { inner, shared, admission, requests, members, others, others_max, closing, ask_only }
+        Self {
+            inner,
+            shared,
+            admission,
+            requests,
+            members,
+            others,
+            others_max,
+            reserved,
+            closing,
+            ask_only,
+        }
     }
 
     pub(crate) fn is_member(&self, connection: ConnectionId) -> bool {
@@ -250,7 +269,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                     .find(|place| self.others.iter().all(|other| other.place != *place))
                     .unwrap_or(self.others.len());
                 self.others.push(OtherPeer { connection, peer, from: crowding::ip(remote), place });
-                let evicted = make_room(&mut self.others, self.others_max);
+                let evicted = make_room(&mut self.others, self.others_max, &self.reserved);
                 self.closing.extend(evicted.map(|other| (other.connection, other.peer)));
                 Ok(Either::Right(dummy::ConnectionHandler))
             }
@@ -359,30 +378,60 @@ mod tests {
     use super::*;
 
     /// Returns the connections that lose one of four places when peers arrive from these hosts.
-    fn evicted_by(hosts: [u8; 7]) -> Vec<ConnectionId> {
+    /// The connections whose numbers are in `of_follower` belong to one reserved peer.
+    fn evicted_by(hosts: [u8; 7], of_follower: &[usize]) -> Vec<ConnectionId> {
+        let follower = PeerId::random();
+        // An operator may name a peer twice, which must not add a place.
+        let reserved = [follower, follower, PeerId::random()];
         let mut others = Vec::new();
         let mut evicted = Vec::new();
         for (number, from) in hosts.into_iter().enumerate() {
             let from = Some(IpAddr::from([10, 0, 0, from]));
             others.push(OtherPeer {
                 connection: ConnectionId::new_unchecked(number),
-                peer: PeerId::random(),
+                peer: if of_follower.contains(&number) { follower } else { PeerId::random() },
                 from,
                 place: number,
             });
-            evicted.extend(make_room(&mut others, 4).map(|other| other.connection));
+            evicted.extend(make_room(&mut others, 4, &reserved).map(|other| other.connection));
         }
         evicted
     }
 
     #[test]
     fn many_peers_from_one_address_push_out_none_from_others() {
-        assert_eq!(evicted_by([1, 2, 9, 9, 9, 9, 9]), [2, 3, 4].map(ConnectionId::new_unchecked));
-        assert_eq!(evicted_by([1, 2, 3, 9, 9, 9, 9]), [3, 4, 5].map(ConnectionId::new_unchecked));
+        assert_eq!(
+            evicted_by([1, 2, 9, 9, 9, 9, 9], &[]),
+            [2, 3, 4].map(ConnectionId::new_unchecked)
+        );
+        assert_eq!(
+            evicted_by([1, 2, 3, 9, 9, 9, 9], &[]),
+            [3, 4, 5].map(ConnectionId::new_unchecked)
+        );
     }
 
     #[test]
     fn peers_from_ever_new_addresses_leave_the_older_half_connected() {
-        assert_eq!(evicted_by([1, 2, 3, 4, 5, 6, 7]), [2, 3, 4].map(ConnectionId::new_unchecked));
+        assert_eq!(
+            evicted_by([1, 2, 3, 4, 5, 6, 7], &[]),
+            [2, 3, 4].map(ConnectionId::new_unchecked)
+        );
+    }
+
+    #[test]
+    fn a_reserved_peer_is_never_evicted_and_takes_no_place() {
+        let (spread, crowded) = ([1, 2, 3, 4, 5, 6, 7], [1, 2, 9, 9, 9, 9, 9]);
+        assert_eq!(evicted_by(spread, &[2]), [3, 4].map(ConnectionId::new_unchecked));
+        assert_eq!(evicted_by(crowded, &[2]), [3, 4].map(ConnectionId::new_unchecked));
+        // The follower arrives when all places are taken.
+        assert_eq!(evicted_by(spread, &[4]), [2, 3].map(ConnectionId::new_unchecked));
+        // The follower is no part of the older half, so two strangers still are.
+        assert_eq!(evicted_by(spread, &[0]), [3, 4].map(ConnectionId::new_unchecked));
+    }
+
+    #[test]
+    fn only_the_newest_connection_of_a_reserved_peer_is_exempt() {
+        let evicted = evicted_by([1, 2, 9, 9, 9, 9, 9], &[2, 3, 4, 5, 6]);
+        assert_eq!(evicted, [2, 3].map(ConnectionId::new_unchecked));
     }
 }

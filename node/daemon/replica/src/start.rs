@@ -147,8 +147,8 @@ pub struct StartReplica {
     /// The peers that the operator has configured as entry points to the network. See
     /// [`Authenticator::trusting`].
     pub bootnodes: Vec<PeerId>,
-    /// The peers without a seat that this node serves on a closed network. On an open network, it
-    /// serves every peer.
+    /// The peers without a seat for which this node always has room. On a closed network, it serves
+    /// no others.
     pub admitted: Vec<PeerId>,
     /// The directory of the store.
     pub dir: PathBuf,
@@ -470,6 +470,7 @@ pub async fn start(
     let mut config = SwarmConfig::loopback(keypair, network, Arc::new(authenticator), topics);
     config.listen = from.listen.clone();
     config.loopback = from.loopback;
+    config.reserved_peers.clone_from(&from.admitted);
     // A follower can only send requests, and keeps to the limit that replicas set for non-members.
     config.ask_only = is_follower;
     if is_follower {

@@ -2,7 +2,8 @@
 //! starts a node.
 //!
 //! Anybody can run a follower of an open network. On a closed network, a replica serves a node that
-//! has no seat only if the replica was started with `--admit` and that node's peer id.
+//! has no seat only if the replica was started with `--admit` and that node's peer id. On both
+//! kinds of network, strangers cannot displace an admitted node's connection.
 //!
 //! Operators admit peers by a setting instead of a certificate or a vote, because one organisation
 //! runs all nodes of a closed network.
@@ -16,13 +17,9 @@ use std::path::Path;
 
 /// Rejects settings that cannot work. On a closed network, a follower needs a libp2p identity saved
 /// in `state`. Without one, it would get a new peer id at each start, which no replica can have
-/// admitted. On an open network, `admit` is an error because it would keep nobody out.
+/// admitted.
 pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> anyhow::Result<()> {
     if !genesis.is_closed() {
-        ensure!(
-            settings.admit.is_empty(),
-            "admit is set, but this network is open: anybody can follow it"
-        );
         return Ok(());
     }
     ensure!(

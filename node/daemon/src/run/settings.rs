@@ -30,7 +30,8 @@ pub struct RunSettings {
     pub address_book: Option<PathBuf>,
     /// Replicas to start from, as multiaddrs that end in `/p2p/…`.
     pub bootnodes: Vec<String>,
-    /// On a closed network: peer ids of the nodes without a seat that this replica serves.
+    /// Peer ids of the nodes without a seat for which this replica always has room. On a closed
+    /// network it serves no others, and on an open one this keeps nobody out.
     pub admit: Vec<String>,
     /// The addresses at which peers reach this replica; by default the listen address. The address
     /// book's entry is used only if `listen` is not set, or covers all addresses of the machine.
