@@ -365,6 +365,24 @@ describe("the wallet", options, () => {
       await says(home, /37.5\sGOLD tokens/);
     }));
 
+  test("a node that lies about a token's decimals cannot scale an amount", () =>
+    withCustomer(async ({ home, address, node }) => {
+      await run("object", "call", token, "transfer", address, "5000", ...bySeller);
+      // In CBOR, the symbol "GOLD" is followed by 2 decimals, which the node turns into 6.
+      const lie = (message: string) => message.replace("64474f4c4402", "64474f4c4406");
+      node.alter = (message) => (message.includes('"proof"') ? message : lie(message));
+      await addAsset(home, token, /5\s000 of the token's smallest units/);
+      await home.click("summary");
+      await says(home, "Amount, in the token's smallest units");
+      await home.fill("[name=to]", payee);
+      await home.fill("[name=amount]", "1.5");
+      await home.click("text=Continue");
+      await says(home, "must be a whole number");
+      await home.fill("[name=amount]", "150");
+      await home.click("text=Continue");
+      await says(home, /You give150 of the token's smallest unitsReceiver.*amount: 150 }/);
+    }));
+
   test("the command line shows a request's call, and makes it once", async () => {
     const request = link({
       payee: token,

@@ -1,22 +1,27 @@
 // Reads tokens and collections of inscriptions, and keeps the user's list of them. No node can list
 // what an account holds, because each object keeps its own records.
 //
-// An object's description is verified. Its name and what an account holds are the answers of its
-// getters, which are the endpoint's word.
+// An object's description and a token's decimals are verified. Its name and what an account holds
+// are the answers of its getters, which are the endpoint's word.
 import {
+  addressBytes,
   type Network,
   type Page,
   type PageRange,
+  type Plain,
   SharedObject,
   SmtError,
   t,
 } from "../../../../sdk/typescript/src/index.js";
 import { connection, readStored } from "../net.js";
 import { Signal } from "../signal.js";
-import { moneyText } from "../ui.js";
+import { grouped, moneyText } from "../ui.js";
 import { checkProgram } from "../verify/program.js";
+import { checkEntry } from "../verify/signed.js";
 import { isOutdated } from "../verify/verified.js";
 import { type Description, type Method, typeName } from "../workbench/description.js";
+import { headKey, isSingle } from "../workbench/entries.js";
+import { typed } from "../workbench/notation.js";
 
 /** An object's description, and what the wallet knows about its source. */
 export interface Described {
@@ -33,7 +38,8 @@ export interface Asset {
   kind: keyof typeof INTERFACES;
   name: string;
   symbol: string;
-  decimals: number;
+  /** A token's decimals, if the wallet has verified them. Otherwise it counts smallest units. */
+  decimals?: number;
 }
 
 /** The ids of the methods that the wallet calls. `smt_object::assets` defines them. */
@@ -75,19 +81,45 @@ export function describe(network: Network, object: string): Promise<Described> {
   });
 }
 
+/**
+ * Fetches and verifies the decimals in a token's field `metadata`, because a getter's answer has no
+ * proof. Returns `undefined` if they cannot be proven: the standard interface does not require that
+ * field, and a closed network keeps it private. Throws if the endpoint withholds or forges a proof.
+ */
+async function storedDecimals(network: Network, token: string, { state: fields }: Description) {
+  const field = fields.find(({ name }) => name === "metadata");
+  if (network.isClosed || !field || !isSingle(field) || typeName(field.type) !== "Metadata")
+    return undefined;
+  const { value: entry, state } = await connection.repeat(() =>
+    checkEntry(network, addressBytes(token, network.address_prefix), headKey(field)),
+  );
+  // An endpoint could otherwise replay a proof from before the decimals have changed.
+  if (!entry.value || isOutdated(state, network)) return undefined;
+  const { type, plain } = typed(field.type, entry.value);
+  return type && (plain as Plain[])[2];
+}
+
 /** Returns the asset at `address`, or `undefined` if its description has no asset's interface. */
-export async function assetOf(address: string, { methods }: Description) {
-  const has = (wanted: string) => methods.map(signature).includes(wanted);
+export async function assetOf(network: Network, address: string, description: Description) {
+  const has = (wanted: string) => description.methods.map(signature).includes(wanted);
   const kind = (["token", "inscriptions"] as const).find((kind) => INTERFACES[kind].every(has));
   if (!kind) return undefined;
   const metadata = t.record({ name: t.string, symbol: t.string, decimals: t.u8 });
   const named = await new SharedObject(connection, address).ask(METADATA, t.tuple(), [], metadata);
-  return { ...named, address, kind } satisfies Asset;
+  // The getter defines the decimals, so the field counts only if it agrees with the getter.
+  const isVerified =
+    kind === "token" && named.decimals === (await storedDecimals(network, address, description));
+  return {
+    ...named,
+    decimals: isVerified ? named.decimals : undefined,
+    address,
+    kind,
+  } satisfies Asset;
 }
 
 /** Fetches the asset at `address`. Throws if there is none. */
 export async function findAsset(network: Network, address: string): Promise<Asset> {
-  const asset = await assetOf(address, (await describe(network, address)).description);
+  const asset = await assetOf(network, address, (await describe(network, address)).description);
   if (asset) return asset;
   throw new SmtError("no_asset", "the object is neither a token nor a collection of inscriptions");
 }
@@ -97,10 +129,12 @@ export async function findAsset(network: Network, address: string): Promise<Asse
  * the network's money, and a symbol such as `000 GLD` would pass for a part of the number.
  */
 export const tokensText = ({ symbol, decimals }: Asset, units: bigint) =>
-  moneyText(units, {
-    decimals,
-    name: /^[a-z]{1,12}$/i.test(symbol) ? `${symbol} tokens` : "tokens",
-  });
+  decimals === undefined
+    ? `${grouped(units)} of the token's smallest units`
+    : moneyText(units, {
+        decimals,
+        name: /^[a-z]{1,12}$/i.test(symbol) ? `${symbol} tokens` : "tokens",
+      });
 
 export const tokensOf = ({ address }: Asset, holder: string): Promise<bigint> =>
   new SharedObject(connection, address).ask(BALANCE, t.tuple(t.address), [holder], t.u64);

@@ -36,8 +36,11 @@ const PREVIEW_LENGTH = 120;
 /** Renders a form that gives away the inscription `number`, or else an amount of tokens. */
 function Give({ asset, ask, number }: Props & { number?: bigint }) {
   const { network } = useAccount();
+  const { decimals } = asset;
+  const currency = decimals === undefined ? undefined : { name: "tokens", decimals };
+  const label = currency ? "Amount" : "Amount, in the token's smallest units";
   const submit = ({ to = "", amount = "" }: Record<string, string>) => {
-    const count = number ?? parseMoney(amount, { name: "tokens", decimals: asset.decimals });
+    const count = number ?? parseMoney(amount, currency);
     const values = [addressBytes(to.trim(), network.address_prefix), count];
     ask({
       network: network.hash,
@@ -51,7 +54,7 @@ function Give({ asset, ask, number }: Props & { number?: bigint }) {
       <summary>Send</summary>
       <Form submit={submit}>
         <TextField label="To" name="to" />
-        {number === undefined && <TextField label="Amount" name="amount" inputMode="decimal" />}
+        {number === undefined && <TextField label={label} name="amount" inputMode="decimal" />}
         <button>Continue</button>
       </Form>
     </details>

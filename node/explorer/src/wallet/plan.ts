@@ -83,7 +83,7 @@ async function callIn(network: Network, request: WalletRequest): Promise<Plan["c
   const text = `${method.name} ${textOf(given, prefix)}`;
   if (text.length > CALL_LENGTH_MAX) throw badRequest("the arguments are too long to show");
 
-  const asset = await assetOf(object, described.description);
+  const asset = await assetOf(network, object, described.description);
   const [to, count] = given.plain as [Plain, Plain];
   const gift =
     asset && [TRANSFER, TRANSFER_AND_CALL].includes(method.id)

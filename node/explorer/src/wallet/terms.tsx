@@ -15,13 +15,13 @@ const DOUBTS = {
     "another program by now.",
 };
 
-/** Renders what the transfer of an asset gives away. The decimals are the endpoint's word. */
+/** Renders what the transfer of an asset gives away. */
 function Gift({ call: { asset, gift } }: { call: NonNullable<Plan["call"]> }) {
   if (asset!.kind === "inscriptions") return <b>inscription {String(gift!.count)}</b>;
   return (
     <>
       <b>{tokensText(asset!, gift!.count)}</b>
-      {asset!.decimals > 0 && <small class="quiet"> ({grouped(gift!.count)} units)</small>}
+      {!!asset!.decimals && <small class="quiet"> ({grouped(gift!.count)} units)</small>}
     </>
   );
 }
