@@ -50,6 +50,8 @@ const FRESH_EPOCHS: u64 = 48;
 /// How many epochs ahead a cut is booked, so that the request reaches all replicas before they
 /// decide it.
 const BOOKED_AHEAD: u64 = 2;
+/// The same after a booking has come too late, as it can with short epochs or distant replicas.
+const REBOOKED_AHEAD: u64 = 8;
 
 /// A time or duration in milliseconds.
 pub type Time = u64;
@@ -140,7 +142,7 @@ impl Peer {
 enum Stage {
     /// Asking all replicas for their status. The value is the time of the first answer.
     Survey(Option<Time>),
-    /// Waiting for replicas to hold a cut. The values are the booked epoch, the time of the
+    /// Waiting for replicas to hold a cut. The values are the first booked epoch, the time of that
     /// booking, and the time at which a replica first held the cut.
     Book(Epoch, Time, Option<Time>),
     Manifest(Epoch),
@@ -156,6 +158,8 @@ pub struct Plan<'a> {
     checker: &'a dyn Checker,
     peers: BTreeMap<NodeId, Peer>,
     stage: Stage,
+    /// The epoch that the booking stage asks for.
+    booked: Epoch,
     coverage: Option<Coverage>,
     /// The ranges with a request in flight, each with the requested path and the time of the
     /// request.
@@ -184,6 +188,7 @@ impl<'a> Plan<'a> {
             checker,
             peers,
             stage: Stage::Survey(None),
+            booked: own,
             coverage,
             ranges,
             window: (0, 0),
@@ -280,11 +285,11 @@ impl<'a> Plan<'a> {
         match self.stage {
             Stage::Done => Vec::new(),
             Stage::Survey(_) => self.ask_all(now, &Ask::Standing),
-            Stage::Book(epoch, since, _) => {
+            Stage::Book(_, since, _) => {
                 if now >= since.saturating_add(BOOKING_TIMEOUT) {
                     self.stage = Stage::Survey(None);
                 }
-                self.ask_all(now, &Ask::Hold(epoch))
+                self.ask_all(now, &Ask::Hold(self.booked))
             }
             Stage::Manifest(epoch) => {
                 let free = self.peers.iter_mut().find(|(_, peer)| {
@@ -584,8 +589,8 @@ impl<'a> Plan<'a> {
                     return vec![Event::Far, Event::Complete];
                 }
                 if !self.select_held_cut(now, &known, newest, false) {
-                    self.stage =
-                        Stage::Book(Epoch(newest.0.saturating_add(BOOKED_AHEAD)), now, None);
+                    self.booked = Epoch(newest.0.saturating_add(BOOKED_AHEAD));
+                    self.stage = Stage::Book(self.booked, now, None);
                 }
             }
             Stage::Book(epoch, since, offered) => {
@@ -597,6 +602,10 @@ impl<'a> Plan<'a> {
                 let holding = known.iter().filter(is_held).count();
                 let offered = offered.or_else(|| (holding > 0).then_some(now));
                 self.stage = Stage::Book(epoch, since, offered);
+                // Replicas that are still preparing the first booked cut ignore the new booking.
+                if holding == 0 && newest > self.booked {
+                    self.booked = Epoch(newest.0.saturating_add(REBOOKED_AHEAD));
+                }
                 let has_waited = offered.is_some_and(|at| now >= at.saturating_add(GRACE));
                 // After half the time limit, settle for any held cut, such as one that another
                 // syncing node has booked.

@@ -215,6 +215,22 @@ fn who_is_near_goes_on_by_itself() {
     }
 }
 
+#[test]
+fn a_booking_that_has_come_too_late_is_repeated_further_ahead() {
+    let mut plan = Plan::new(Epoch(0), false, Shard::new(0).succession, &RealChecker, None);
+    plan.connected(&[node(1), node(2)]);
+    // The replicas decide four cuts between two requests.
+    let is_booked_in_time = (0..1_000).step_by(5).any(|now| {
+        let decided = Epoch(100 + now / 25);
+        plan.next(now).into_iter().any(|(to, ask)| {
+            let standing = Standing { decided, oldest: Epoch(90), held: None };
+            plan.answered(now + 1, to, &ask, Ok(Answer::Standing(standing)));
+            matches!(ask, Ask::Hold(epoch) if epoch > decided)
+        })
+    });
+    assert!(is_booked_in_time);
+}
+
 /// Two of nine replicas may lie.
 #[test]
 fn two_liars_of_nine_lead_nobody_astray() {
