@@ -9,8 +9,7 @@ use smt_api::methods::{GetGlobalCut, GetReceipt, GetSnapshot};
 use smt_api::schema::{ById, GlobalCutQuery, SnapshotQuery};
 use smt_api::wire::{Decimal, ShardWord};
 use smt_harness::eventually;
-use smt_types::receipt::MAX_RECEIPT_BYTES;
-use smt_types::{Canonical, RealChecker, Receipt, ShardAddress};
+use smt_types::ShardAddress;
 
 use super::ledger::LoadLedger;
 use super::schedule::to_f64;
@@ -123,10 +122,9 @@ fn equal_roots(target: &Target) -> Result<String> {
 /// have pruned the older ones.
 fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
     let (samples, began, mut verified) = (ledger.samples(), Instant::now(), 0_usize);
+    let network = smt_client::Network::trusted(target.genesis.clone(), target.hash);
     for sample in samples {
         let mut verify = || {
-            let committee =
-                target.committees.get(usize::try_from(sample.shard)?).context("no such shard")?;
             // From the last replica: rarely a gateway or reader of everything.
             let client = &target.of_shard(sample.shard).last().context("no endpoint")?.client;
             let reply = retry(began, PATIENCE, || {
@@ -136,8 +134,8 @@ fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
                 }
             });
             let Some(reply) = reply? else { return Ok(()) };
-            let receipt = Receipt::from_bytes(&reply.receipt.0, MAX_RECEIPT_BYTES)?;
-            let shown = receipt.verify(committee, &RealChecker)?;
+            // A replica that has got its seat since may serve a receipt from an archive.
+            let (_, shown) = network.verify(&reply.receipt.0)?;
             ensure!(shown.id() == sample.id, "it is for {}", shown.id());
             verified = verified.saturating_add(1);
             Ok(())

@@ -47,7 +47,7 @@ pub struct Options {
 /// Files that are no network's.
 pub fn run(options: &Options) -> Result<Tally> {
     ensure!(options.rate.is_finite() && options.rate > 0.0, "--rate is above 0");
-    let (genesis, _) = target::read(&options.network.join("genesis.bin"))?;
+    let genesis = target::read(&options.network.join("genesis.bin"))?;
     let book = AddressBook::read(&options.network.join("network.toml"))?;
     let (network, hash) = network_of(&genesis)?;
     let id = genesis.network;

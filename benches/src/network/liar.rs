@@ -159,7 +159,7 @@ pub fn run(options: &Options) -> Result<Lies> {
 }
 
 async fn lie(options: &Options) -> Result<Lies> {
-    let (genesis, _) = target::read(&options.network.join("genesis.bin"))?;
+    let genesis = target::read(&options.network.join("genesis.bin"))?;
     let (network, hash) = network_of(&genesis)?;
     let secrets = KeyFile::read(&options.keys)?.secrets();
     let own_peer = secrets.peer_id()?;

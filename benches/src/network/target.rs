@@ -17,7 +17,7 @@ use smt_base::output::one_line;
 use smt_client::blocking::block_on;
 use smt_client::{Connection, EndpointUrl};
 use smt_types::address::Hrp;
-use smt_types::{Address, Canonical as _, Committee, Digest, Genesis, ShardAddress, SignedPayment};
+use smt_types::{Address, Canonical as _, Digest, Genesis, ShardAddress, SignedPayment};
 
 use super::processes::Processes;
 use crate::load::progress::Progress;
@@ -41,8 +41,6 @@ pub struct Target {
     pub genesis: Genesis,
     /// Its genesis hash, according to the endpoints.
     pub hash: Digest,
-    /// Committees in shard order, possession of keys checked.
-    pub committees: Vec<Committee>,
     /// Every replica that can be reached, in the order of shards and replicas.
     pub endpoints: Vec<Endpoint>,
 }
@@ -128,7 +126,7 @@ impl Target {
             .first()
             .zip(hash)
             .context("no replica has answered; list replicas with --endpoints")?;
-        let (genesis, committees) = match file {
+        let genesis = match file {
             Some(file) => read(file)?,
             None => {
                 let reply = retry(Instant::now(), PATIENCE, || first.client.genesis());
@@ -136,10 +134,10 @@ impl Target {
                 let bytes = bytes.context(
                     "the endpoint does not send the genesis file: give it with --genesis",
                 )?;
-                Genesis::read(&bytes.0).context("the endpoint's genesis")?
+                Genesis::read(&bytes.0).context("the endpoint's genesis")?.0
             }
         };
-        Ok(Target { genesis, hash: Digest(hash.0), committees, endpoints })
+        Ok(Target { genesis, hash: Digest(hash.0), endpoints })
     }
 
     /// Replicas per shard.
@@ -324,7 +322,7 @@ pub(crate) fn post(rpc: SocketAddr, request: &str) -> Result<Value> {
     receive(send(rpc, "", request)?)
 }
 
-pub(super) fn read(file: &Path) -> Result<(Genesis, Vec<Committee>)> {
+pub(super) fn read(file: &Path) -> Result<Genesis> {
     let bytes = fs::read(file).with_context(|| format!("reading {}", file.display()))?;
-    Genesis::read(&bytes).with_context(|| format!("reading {}", file.display()))
+    Ok(Genesis::read(&bytes).with_context(|| format!("reading {}", file.display()))?.0)
 }
