@@ -252,9 +252,10 @@ fn fuzz(test: &str, is_follower: bool) {
         (seed(test, 1), std::env::var("SMT_FUZZ_SECONDS").map_or(20, |text| text.parse().unwrap()));
     let home = Home::paced("1", SEED, 1_000);
     let behind_proxy = |command: &mut std::process::Command| {
-        // By default the allocator keeps freed memory for five seconds, which would hide what is in
-        // use.
-        command.env("SMT_RPC_PROXIES", "127.0.0.1").env("MIMALLOC_PURGE_DELAY", "0");
+        // By default the allocator keeps freed memory for five seconds, and takes it in huge pages
+        // that stay mostly empty. Both would hide what is in use.
+        command.env("MIMALLOC_PURGE_DELAY", "0").env("MIMALLOC_ALLOW_THP", "0");
+        command.env("SMT_RPC_PROXIES", "127.0.0.1");
     };
     let network = Network::start_with(&home, |_, command| behind_proxy(command));
     let net = network.net();
