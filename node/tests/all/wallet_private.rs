@@ -495,8 +495,12 @@ fn the_phrase_opens_the_private_balance_and_the_public_key_does_not() {
     let (with_file, importer) = (User::with_seed(&url, &hex::encode(public)), User::new(&url));
     importer.write("key", &hex::encode(public));
     assert_eq!(importer.get("recover --key-file key KEY", "address"), account);
-    for line in ["private-address KEY", "balance --private KEY", "shield KEY --amount 5", &exit] {
+    for line in ["shield KEY --amount 5", &exit] {
         with_file.fails(line, 2, "no_private_key");
+        importer.fails(line, 1, "no_private_key");
+    }
+    // These take no key file at all.
+    for line in ["private-address KEY", "balance --private KEY"] {
         importer.fails(line, 1, "no_private_key");
     }
     // A thief is not bound by those refusals.
