@@ -948,7 +948,9 @@ def planned(stack, _):
         custodian.run(words)
     debts = 12 * 50_000 + 9 + 3 - 700 - 800
     check(custodian.run("reconcile").endswith(f"debts {debts}"), "the custodian's books balance")
-    check(net.account(payee)[0] == 1 + 2 + 700 + 800, "each withdrawal has paid once")
+    paid = 1 + 2 + 700 + 800
+    until("the last withdrawal reaches its payee's shard", lambda: net.account(payee)[0] >= paid)
+    check(net.account(payee)[0] == paid, "each withdrawal has paid once")
 
     rows = read_rows(net, [indexer])[0]
     ids = [row["id"] for row in rows["payments"]]
