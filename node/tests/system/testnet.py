@@ -368,8 +368,9 @@ def replace(net, options):
     prove = ["prove", "--json", "--rpc", net.replicas[-1].url, "--circuits", options.circuits]
     prover = net.machine.spawn("prover", "smt-node", *prove)
     verify_proof(net, prover)
-    # The gateway stays, so that every payment's fate is known.
-    with under_load(net, options, "--gateway", 2, "--all-readers") as end:
+    # The gateway stays, so that every payment's fate is known. The new replica refuses request ids
+    # from before its state, as those of payments that were signed in advance would be.
+    with under_load(net, options, "--gateway", 2, "--all-readers", "--live-signed") as end:
         time.sleep(8)
         pay_and_add(net, "before", 1)
         check_blames_nobody(replaced)
