@@ -6,6 +6,7 @@
 //! | not ignored | the gate |
 //! | ignored, and named `timed_…` | the suite `release`, which alone asserts upper bounds on time |
 //! | ignored, and named `large_network_…` | the suite `release` too, because 27 unoptimised replicas overload two cores |
+//! | in `leaks.rs` | the suite `release` too, because it needs a million payments |
 //! | ignored, and named `real_prover_…` | the suite `circuits`, because it needs a compiled circuit |
 //! | ignored, and named `child_process_…` | another test, which starts it |
 //! | ignored otherwise | the suite `networks` |
@@ -43,6 +44,7 @@ mod front_door;
 mod hostile;
 mod installation;
 mod join_command;
+mod leaks;
 mod light_client;
 mod network_activity;
 mod network_assets;

@@ -1,16 +1,15 @@
-"""Under payments, writes and reads, small caches fill up and keep their sizes, and the memory of
-each node levels off. One replica keeps an archive, and a follower starts from a fetched state.
+"""Under payments, writes and reads, small caches fill up and keep their sizes. One replica keeps an
+archive, and a follower starts from a fetched state. node/tests/all/leaks.rs looks for leaks.
 
   scripts/test memory
 
-It takes under four minutes, and prints each node's memory and caches.
+It takes under four minutes, and prints how full each node's caches were.
 """
 
 import itertools
 import os
 import sys
 import time
-from statistics import mean
 
 import cbor2
 from smt_client import Connection, Key, SharedObject, form
@@ -23,8 +22,6 @@ CACHE_MIB, RETAINED, SECONDS = 16, 64, 200
 #: The range for each cache's peak, as a part of its size. The store empties its write buffer at a
 #: quarter, and RocksDB cannot evict blocks while they are in use.
 PEAKS = {"accounts": (0.9, 1), "objects": (0.9, 1), "getters": (0.9, 1), "store": (0.25, 1.25)}
-#: The most by which memory may grow from the third quarter of the run to the last.
-GROWTH_MAX = 1.05
 #: The methods of the built-in table.
 PUT, GET = 1, 4
 
@@ -100,17 +97,9 @@ def judge(seat, series):
             least <= min(peaks[2:]) and max(peaks) <= most,
             f"the cache '{cache}' reaches and keeps its {sizes[cache] / MIB:.1f} MiB: {shown}",
         )
-    memory = [mean(part) / MIB for part in quarters("process_resident_memory_bytes")]
-    shown = ", ".join(f"{mib:.1f}" for mib in memory)
-    yield memory[3] <= memory[2] * GROWTH_MAX, f"memory levels off: {shown} MiB"
 
 
 def main():
-    # The kernel fills up huge pages for an hour, which would look like growth with traffic.
-    os.environ["MIMALLOC_ALLOW_THP"] = "0"
-    # By default the allocator holds 40 to 60 MiB of freed memory. That amount rises and falls by
-    # more than the bound on growth, so it could both hide a leak and look like one.
-    os.environ["MIMALLOC_PURGE_DELAY"] = "0"
     with Network() as net:
         samples = measure(net)
     checks = [
