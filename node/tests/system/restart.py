@@ -1057,7 +1057,8 @@ def growth(stack, options):
     check([len(urls) for urls in net.urls.values()] == [4] * 9, "nine shards of four are ready")
     awaits("963626", f"{silver} balance {alice}")
     check(True, "the trade that was on its way has ended")
-    call(f"{silver} transfer_and_call {exchange} 3626 900")
+    # Alice's gas is in the first child of the old shard, so she may have to buy more.
+    call(f"{silver} transfer_and_call {exchange} 3626 900 --yes")
     awaits(r'"10\d\d\d".*"40000"', f"{exchange} reserves")
     check(True, "the exchange trades between tokens in other shards")
     until("the tournament pays its prize", lambda: net.account(tournament)[0] < prize, pause=1)
