@@ -43,10 +43,9 @@ impl Order {
         }
         self.refresh_tasks(cx, &charges);
         self.excuse(cx, ran_ns / 1_000);
-        let lines = self.tasks.keys().chain(charges.iter().map(|charge| &charge.line));
         let callers = self.mempool.waiting(entry_time(cx)).map(|(_, share, _)| share);
-        let contenders: BTreeSet<Share> = lines.map(|(share, _)| *share).chain(callers).collect();
-        self.shares.settle(&charges, &contenders, |holder| cx.ledger.units(holder));
+        let waiting = self.tasks.keys().map(|(share, _)| *share).chain(callers).collect();
+        self.shares.settle(&charges, &waiting, |holder| cx.ledger.units(holder));
     }
 
     /// Returns when the longest wait began among the operations and tasks that could run, or `None`

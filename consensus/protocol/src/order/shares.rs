@@ -14,6 +14,9 @@
 //! proportion to their weights. A share's weight is normally its storage quota. So a share that
 //! uses more than its fair part builds up debt.
 //!
+//! Debts last only while work is waiting, because budget that nobody else wanted was taken from
+//! nobody.
+//!
 //! The share with the lowest *rank* is served next. The rank is mostly the share's debt.
 //!
 //! In the original method, a light user can wait for a whole round of heavy users. Two changes
@@ -201,15 +204,16 @@ impl Shares {
         promoted.into_iter().chain(self.lifted.get(share).copied()).fold(own, u64::min)
     }
 
-    /// Updates the debts and estimates after an entry has run. `contenders` are the shares that it
-    /// has charged, and those that still have work waiting. `units` returns the storage quota of a
-    /// key or object.
+    /// Updates the debts and estimates after an entry has run. `waiting` are the shares that still
+    /// have work. `units` returns the storage quota of a key or object.
     pub(super) fn settle(
         &mut self,
         charges: &[Charge],
-        contenders: &BTreeSet<Share>,
+        waiting: &BTreeSet<Share>,
         units: impl Fn(&Address) -> u32,
     ) {
+        let charged = charges.iter().map(|charge| charge.line.0);
+        let contenders = &charged.chain(waiting.iter().copied()).collect();
         let weights = weights(contenders, &units);
         let is_deep = charges.iter().any(|charge| self.debt_ns(&charge.line.0) > DEEP_NS);
         let (mut spent_ns, mut surprise_ns) = (0u64, 0u64);
@@ -239,6 +243,9 @@ impl Shares {
             self.lift(&share, weights.get(&share).copied().unwrap_or(1), rank, excess_ns);
         }
         self.lifted.retain(|share, _| self.overtaken.contains_key(share));
+        if waiting.is_empty() {
+            self.debts.clear();
+        }
         let all = weights.values().copied().fold(0, u64::saturating_add);
         let forgiven_ns = self.forgive(scale(spent_ns, 3, 4), all, 0, contenders);
         let deep = weights
@@ -459,6 +466,17 @@ mod tests {
         waiting.push((quota(85, 0), 3 * MS));
         assert_eq!(serve(&mut shares, &waiting), 120, "the first call");
         assert_eq!(serve(&mut shares, &waiting), 120, "the second call");
+    }
+
+    #[test]
+    fn calls_that_have_kept_nobody_waiting_do_not_put_their_share_behind_a_flood() {
+        let (mut shares, caller) = (Shares::default(), quota(1, 99));
+        let call = Charge { line: (caller, Work::Operations), time_ns: MS, has_run: true };
+        for _ in 0..200 {
+            shares.settle(&[call], &BTreeSet::new(), units_of);
+        }
+        let flood = (0..50).map(|number| (quota(5, number), 400 * MS));
+        assert_eq!(serve(&mut shares, &flood.chain([(caller, MS)]).collect::<Vec<_>>()), 50);
     }
 
     #[test]
