@@ -33,6 +33,7 @@ use smt_types::{
 };
 use std::fs;
 use std::net::Ipv4Addr;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
@@ -226,17 +227,14 @@ impl Nodes {
     }
 }
 
-/// Makes a payment in every epoch, for as long as the nodes answer. The cache of earlier cuts holds
-/// more for a cut with payments, so it would otherwise fill up whenever payments are measured.
-fn trickle(net: &Net) {
-    let mut rng = Rng(2);
-    for turn in 0.. {
+/// Makes a payment in every epoch, until the sender of `stop` is dropped. The cache of earlier cuts
+/// holds more for a cut with payments, so it would otherwise fill up whenever payments are measured.
+fn trickle(net: &Net, stop: &mpsc::Receiver<()>) {
+    let (mut rng, pause) = (Rng(2), Duration::from_millis((EPOCH_MS / 2).into()));
+    for turn in (0..).take_while(|_| stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout)) {
         let [payer, payee] = [turn % 2, 1 - turn % 2].map(|index| &net.people[2 + index]);
         let payment = sign(net, &mut rng, payer, Seq(turn as u64 / 2), payee);
-        if net.endpoints[0].submit(&payment, WaitFor::Final, LONG_MS).is_err() {
-            return;
-        }
-        std::thread::sleep(Duration::from_millis((EPOCH_MS / 2).into()));
+        net.endpoints[0].submit(&payment, WaitFor::Final, LONG_MS).unwrap();
     }
 }
 
@@ -261,8 +259,8 @@ fn shorten_epochs(home: &Home) {
 #[ignore = "needs optimised code: scripts/test release"]
 fn only_a_planted_leak_makes_nodes_grow() {
     let mut nodes = Nodes::start();
-    let net = nodes.net.clone();
-    std::thread::spawn(move || trickle(&net));
+    let (net, (running, stop)) = (nodes.net.clone(), mpsc::channel());
+    let payer = std::thread::spawn(move || trickle(&net, &stop));
     nodes.connect(CONNECTIONS);
     nodes.pay(PAYMENTS);
     nodes.follower().wait_epoch(EPOCHS as u64);
@@ -273,4 +271,6 @@ fn only_a_planted_leak_makes_nodes_grow() {
     // Calls fill a cache that empties again after `EPOCHS`, so they come last.
     nodes.call(CALLS);
     assert!(nodes.level_off("calls", CALLS, Nodes::call));
+    drop(running);
+    payer.join().unwrap();
 }
