@@ -64,8 +64,8 @@ impl Treasury {
     pub(super) fn open(mut banker: User, prices: Prices, payers: Vec<Address>) -> Result<Treasury> {
         banker.buy(UNITS)?;
         banker.buy_gas(&prices, GAS)?;
-        let mut treasury =
-            Treasury { banker, prices, accounts: vec![Account::default(); payers.len()], payers };
+        let mut treasury = Treasury { banker, prices, accounts: Vec::new(), payers: Vec::new() };
+        treasury.supply_only(payers);
         eventually("all attackers have gas", PATIENCE, || {
             let dry = treasury.refill()?;
             ensure!(dry == 0, "{dry} of their payers have none");
