@@ -109,11 +109,11 @@ def check_stores(old_nodes):
 
 
 def rehearse(stack, options, report):
-    net = Testnet(stack, options)
     say("measuring the capacity")
-    highest = capacity(net)
+    highest = capacity(options)
     rate = round(highest * plan.LOAD_SHARE)
     report.setting.append(("load", f"{rate:,} payments a second, of a capacity of {highest:,.0f}"))
+    net = Testnet(stack, options, rate)
     load = Load(net, rate)
     say("founding the network" + ("" if options.keys else "; its key for proofs takes minutes"))
     net.found([*load.accounts, write_key(net, "developer"), write_key(net, "caller")])

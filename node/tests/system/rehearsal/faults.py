@@ -143,7 +143,9 @@ class Faults:
         node.lose_disk()
         fingerprint = node.request_seat()
         bootnode = self._net.addresses[others[0].name]
-        node.command = ["smt-node", "run", "--genesis", "net/genesis.bin", "--bootnode", bootnode]
+        # The address book knows only the founders' keys.
+        at = node.command.index("--address-book")
+        node.command[at : at + 2] = ["--bootnode", bootnode]
         node.peer_port = NEW_PORT
         node.start()
         self._net.send(node.machine, f"{node.name}b.request")

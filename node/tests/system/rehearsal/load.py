@@ -3,19 +3,19 @@
 import json
 import time
 
-from ..launcher import LONG_SECONDS
+from ..launcher import LONG_SECONDS, run
 from . import plan
 from .actor import same
 from .testnet import spawn
 from .waits import Wait
 
 
-def capacity(net):
-    """Returns the payments a second that a shard like this one carries on this machine. It has to
-    be idle, so call this before the network is founded."""
-    flags = "--capacity --short --replicas 4 --public-limits --json capacity.json"
-    net.users.run(f"{net.bench} tps {flags}")
-    return json.loads((net.users.home / "capacity.json").read_text())["certified_per_second"]
+def capacity(options):
+    """Returns the payments a second that a shard of four carries on this machine. It has to be
+    idle, so call this before the network is founded."""
+    file, flags = options.work / "capacity.json", "--capacity --short --replicas 4 --public-limits"
+    run(options.release / "bin/smt-bench", "tps", *flags.split(), "--json", file)
+    return json.loads(file.read_text())["certified_per_second"]
 
 
 def endpoints(net):
@@ -40,7 +40,7 @@ class Load:
             f" --live-signed --all-readers --give-up {LONG_SECONDS} --json payments.json"
         )
         self._generators = [
-            spawn(machine, "tps", f"{line} --part {number}/{plan.GENERATORS}")
+            spawn(machine, "tps", f"{line} --part {number}/{len(net.generators)}")
             for number, machine in enumerate(net.generators, 1)
         ]
         self._generators[0].wait_for("measuring")
@@ -74,10 +74,10 @@ class Load:
         ]
         seqs = sum(int(account["next_seq"]) for account in accounts)
         # Each generator has paid at least once, and at most once for each, to start with the others.
-        signals = seqs - final
+        signals, generators = seqs - final, len(self._generators)
         yield (
             "each has used one seq",
-            plan.GENERATORS <= signals <= plan.GENERATORS**2,
+            generators <= signals <= generators**2,
             f"{seqs:,} seqs, of which {signals} have started the generators",
         )
         spent = sum(plan.BALANCE - int(account["balance"]) for account in accounts)

@@ -24,9 +24,9 @@ RESTARTED_SHARDS, RESTARTED_SECONDS = 3, 30
 #: The longest wait while a quorum is up.
 PAYMENT_SECONDS_MAX, CALL_SECONDS_MAX = 5, 20
 
-#: The load comes from several machines, because an endpoint takes only 200 payments a second from
-#: one address.
-GENERATORS = 4
+#: The most payments a second of one generator. An endpoint takes 200 from one address, and a
+#: generator may have only three endpoints left and payments to repeat.
+GENERATOR_RATE_MAX = 400
 #: The accounts of all generators together. Each has one payment in flight.
 PAYERS = 20_000
 #: The accounts that `smt-bench attack` needs, and the balance of every funded account.

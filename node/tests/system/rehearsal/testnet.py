@@ -1,6 +1,7 @@
 """Founds the network and restarts it, with the commands and the descriptions that the book has
 today."""
 
+import math
 import re
 import shlex
 import shutil
@@ -43,16 +44,17 @@ class Testnet(Network):
     """The machines and their nodes. Ada coordinates, and runs the follower with the faucet, the
     prover and the archive."""
 
-    def __init__(self, stack, options):
+    def __init__(self, stack, options, rate):
         self.options, self.program = options, options.release / "bin/smt-node"
         super().__init__(options.work, self.program)
         stack.enter_context(self)
         bench = options.release / "bin/smt-bench"
         self.bench = shlex.quote(str(bench))
-        generators = [f"generator-{number}" for number in range(1, plan.GENERATORS + 1)]
+        count = math.ceil(rate / plan.GENERATOR_RATE_MAX)
+        generators = [f"generator-{number}" for number in range(1, count + 1)]
         names = [*plan.OPERATORS, *generators, "attackers"]
         *others, self.attackers = (self._machine(name, at) for at, name in enumerate(names))
-        self.operators, self.generators = others[: len(plan.OPERATORS)], others[-plan.GENERATORS :]
+        self.operators, self.generators = others[: len(plan.OPERATORS)], others[-count:]
         self.users = self._machine("users")
         self.users.install(self.program)
         #: The genesis hash that users know. It is None while the network is being restarted.
