@@ -40,23 +40,9 @@ from smt_client.request import id_at, parse_id
 
 from . import launcher
 from .launcher import HOST, ROOT, Failed, check, until
+from .pages import FOUNDING, RESTART, command, resized
 
-FOUNDING, RESTART = (
-    (ROOT / f"docs/operate/{page}.md").read_text() for page in ("found-a-testnet", "restart")
-)
 PREFIX, SUPPLY = "smttest", 10**12
-
-
-def resized(page, shards, replicas):
-    """A page for a network of another size."""
-    page = page if replicas == 4 else page.replace(', "joe.operator"', "")
-    page = re.sub(r"(--replicas|replicas =) 4", rf"\1 {replicas}", page)
-    page = page.replace("n in 1 2 3;", "n in $(seq 3);")
-    return re.sub(r"(--seats|shards =|seq) \d+", rf"\1 {shards}", page)
-
-
-def command(page, start):
-    return re.search(rf"^\w+\$ ({re.escape(start)}.*)", page, re.M)[1]
 
 
 class Person:

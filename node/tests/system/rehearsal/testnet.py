@@ -10,30 +10,20 @@ from concurrent.futures import ThreadPoolExecutor
 
 from smt_client import Connection
 
-from ..launcher import ROOT, until
+from .. import pages
+from ..launcher import until
 from ..rig import Machine, Network, Node
 from . import plan
 
 FOLLOWER_PORT = 9500
-
-
-def _page(name, shards):
-    """Returns a page of the book, rewritten for a network of so many shards."""
-    text = (ROOT / f"docs/operate/{name}.md").read_text()
-    return re.sub(r"(--seats|shards =) \d+", rf"\1 {shards}", text)
-
-
-FOUNDING, RESTART = _page("found-a-testnet", 1), _page("restart", plan.RESTARTED_SHARDS)
+FOUNDING = pages.resized(pages.FOUNDING, 1, len(plan.OPERATORS))
+RESTART = pages.resized(pages.RESTART, plan.RESTARTED_SHARDS, len(plan.OPERATORS))
 
 
 def find(pattern, text):
     if not (found := re.search(pattern, text, re.MULTILINE)):
         raise ValueError(f"expected {pattern} in: {text}")
     return found[1]
-
-
-def book_command(page, words):
-    return find(rf"^\w+\$ .*?(smt-node {words} .*)", page)
 
 
 def spawn(machine, name, line, ready=None):
@@ -74,14 +64,18 @@ class Testnet(Network):
             # The only setting that is not shipped. It lets the attackers claim many addresses.
             operator.env["SMT_RPC_PROXIES"] = self.attackers.host
         ada = self.operators[0]
-        self._faucet = find(r"^address +(\w+)", ada.run(book_command(FOUNDING, "faucet --new")))
+        self._faucet = find(
+            r"^address +(\w+)", ada.run(pages.command(FOUNDING, "smt-node faucet --new"))
+        )
         if self.options.keys:
             self._reuse_proof_keys(self.options.keys)
         else:
-            ada.run(book_command(FOUNDING, "zk setup"))
+            ada.run(pages.command(FOUNDING, "smt-node zk setup"))
         balances = "".join(f"{account} = {plan.BALANCE}\n" for account in accounts)
         self._describe(FOUNDING, f"[accounts]\n{balances}")
-        summaries = [each.run(book_command(FOUNDING, "genesis build")) for each in self.operators]
+        summaries = [
+            each.run(pages.command(FOUNDING, "smt-node genesis build")) for each in self.operators
+        ]
         self._agree(summaries, r"^genesis +(\w+)")
         self.memory_bound = int(find(r"(\d+) GiB of memory", summaries[0])) << 30
         run = find(r'run\(\) \{ (.*) "\$@"', FOUNDING)
@@ -100,7 +94,7 @@ class Testnet(Network):
         # The size of the committees stays, so the key for proofs still fits.
         self._reuse_proof_keys(old_home)
         self._describe(RESTART.replace("OLD-HASH", self.genesis))
-        line = book_command(RESTART, "restart")
+        line = pages.command(RESTART, "smt-node restart")
         fingerprint = self._as(self.operators[0], line).split()[-1]
         self.published = None
         with ThreadPoolExecutor() as pool:
@@ -111,7 +105,7 @@ class Testnet(Network):
         self._place(find(r"do (smt-node run .*?) --keys", RESTART))
         for node in self.replicas:
             node.command += ["--archive", f"{node.state}/archive"]
-        follower = book_command(RESTART, "run --faucet-key")
+        follower = pages.command(RESTART, "smt-node run --faucet-key")
         self._start(re.sub(r" --state \S+| --rpc .*", "", follower))
         return old_nodes
 
@@ -161,7 +155,7 @@ class Testnet(Network):
     def _describe(self, page, more=""):
         """Each operator makes keys, and Ada sends the description to all."""
         for operator in self.operators:
-            self._as(operator, book_command(page, "genesis operator"))
+            self._as(operator, pages.command(page, "smt-node genesis operator"))
             self.send(operator, f"{operator.name}.operator")
         ada, text = (
             self.operators[0],
