@@ -13,14 +13,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{AddressBook, network_of};
 use smt_gossip::{PeerAddr, keypair_from_seed};
 use smt_harness::Process;
 use smt_hostile::{ATTACKS, Attack, Ground, Hostile, Material, Tally};
-use smt_replica::peers::{Authenticator, PeerBook, tag};
-use smt_types::ShardAddress;
-use smt_types::message::NodeId;
+use smt_replica::peers::{Authenticator, tag};
 
 use super::target;
 use crate::interrupt::interrupted;
@@ -50,20 +47,10 @@ pub fn run(options: &Options) -> Result<Tally> {
     let genesis = target::read(&options.network.join("genesis.bin"))?;
     let book = AddressBook::read(&options.network.join("network.toml"))?;
     let (network, hash) = network_of(&genesis)?;
-    let id = genesis.network;
-    let nobody = NodeId::follower(ShardAddress::ROOT);
-    // A follower signs nothing.
-    let signer = Box::new(ReplicaSecrets::development(0, nobody));
     let hostile = Hostile {
         keypair: keypair_from_seed(&mut [66; 32]).context("making an identity")?,
-        network: tag(id, hash),
-        admission: Arc::new(Authenticator::new(
-            nobody,
-            signer,
-            hash,
-            Arc::new(network),
-            Arc::new(PeerBook::default()),
-        )),
+        network: tag(genesis.network, hash),
+        admission: Arc::new(Authenticator::stranger(hash, network)),
         material: Material::default(),
     };
     let victims: Vec<PeerAddr> = book.places.values().map(|place| place.peer_addr()).collect();

@@ -19,15 +19,13 @@ use smt_api::RpcConfig;
 use smt_api::schema::WaitFor;
 use smt_base::clock::now_us;
 use smt_daemon::run::{RunSettings, start};
-use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::{AddressBook, load_account, network_of};
 use smt_gossip::keypair_from_seed;
 use smt_hostile::line::Line;
 use smt_hostile::{Hostile, Material};
 use smt_replica::caches::CACHE_MIB_MIN;
-use smt_replica::peers::{Authenticator, PeerBook, tag};
+use smt_replica::peers::{Authenticator, tag};
 use smt_server::member::Member;
-use smt_types::message::NodeId;
 use smt_types::{
     Amount, Canonical as _, Genesis, Payment, RequestId, Seq, ShardAddress, SignedPayment,
 };
@@ -195,11 +193,7 @@ impl Nodes {
         let book = AddressBook::read(&self.home.path("net/network.toml")).unwrap();
         let replicas: Vec<_> = book.places.values().map(|place| place.peer_addr()).collect();
         let (network, hash) = network_of(&self.genesis).unwrap();
-        let nobody = NodeId::follower(ROOT);
-        let signer = Box::new(ReplicaSecrets::development(0, nobody));
-        let admission =
-            Authenticator::new(nobody, signer, hash, network.into(), PeerBook::default().into());
-        let admission = Arc::new(admission);
+        let admission = Arc::new(Authenticator::stranger(hash, network));
         for replica in replicas.iter().cycle().take(count / 4) {
             for _ in 0..4 {
                 let client = Ipv4Addr::from(0x0b00_0000 + self.rng.below(1 << 24) as u32);

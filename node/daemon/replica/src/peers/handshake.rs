@@ -20,10 +20,11 @@
 use super::PeerBook;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::{Network, Roster};
+use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Admission, Challenge, HandshakeError, PROOF_BYTES_MAX, PeerId, PeerRole};
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Canonical, Digest, Epoch, PublicKey, Signature, Signer};
+use smt_types::{Canonical, Digest, Epoch, PublicKey, ShardAddress, Signature, Signer};
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use tracing::warn;
@@ -99,6 +100,15 @@ impl Authenticator {
             peer_book,
             signer: Mutex::new(signer),
         }
+    }
+
+    /// Creates the authenticator of a peer that has only the genesis. It claims no seat, so it
+    /// signs nothing.
+    #[must_use]
+    pub fn stranger(genesis_hash: Digest, network: Network) -> Authenticator {
+        let node = NodeId::follower(ShardAddress::ROOT);
+        let signer = Box::new(ReplicaSecrets::development(0, node));
+        Authenticator::new(node, signer, genesis_hash, Arc::new(network), Arc::default())
     }
 
     /// Uses the committees of the shared `roster` instead of only those of the genesis.
@@ -275,9 +285,8 @@ impl Admission for Authenticator {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use smt_genesis::keys::ReplicaSecrets;
     use smt_genesis::{Shape, network_of};
-    use smt_types::{ReplicaIndex, ShardAddress};
+    use smt_types::ReplicaIndex;
 
     struct Both {
         network: Arc<Network>,
