@@ -64,6 +64,8 @@ pub struct Source {
     pub fields: Vec<String>,
     /// The method that takes payments.
     pub receiver: Option<u32>,
+    /// The method that takes replies.
+    pub reply: Option<u32>,
 }
 
 impl Source {
@@ -78,6 +80,7 @@ impl Source {
             name: "Attack".into(),
             fields: Vec::new(),
             receiver: None,
+            reply: None,
         }
     }
 
@@ -87,7 +90,7 @@ impl Source {
     /// If the text is not WebAssembly.
     #[must_use]
     pub fn module(&self) -> Vec<u8> {
-        let Source { methods, pages, more, name, fields, receiver } = self;
+        let Source { methods, pages, more, name, fields, receiver, reply } = self;
         let branch = |(id, body): &(u32, String)| {
             format!("(if (i32.eq (local.get 0) (i32.const {id})) (then {body}))")
         };
@@ -103,6 +106,7 @@ impl Source {
         let kind = |id: u32| match id {
             INIT => "init",
             _ if Some(id) == *receiver => "receiver",
+            _ if Some(id) == *reply => "reply",
             _ => "mutator",
         };
         let offered: Vec<Value> = methods

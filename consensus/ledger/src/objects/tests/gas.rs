@@ -395,6 +395,26 @@ fn postage_pays_for_a_message_and_one_that_fails_costs_its_receiver_nothing() {
 }
 
 #[test]
+fn a_reply_with_gas_of_its_own_sends_a_message_although_its_object_has_none() {
+    for (gas, failed_replies) in [(0, 1), (3 * MESSAGE_GAS, 0)] {
+        let (mut market, [receiver, _]) = market();
+        let send = "(call $send (i32.const 0) (i32.const 1) (i32.const 0) (i32.const 0))";
+        let ask = format!(
+            "{send} (call $then (i32.const 2) (i32.const 32) (i32.const 1) (i64.const {gas}))"
+        );
+        // The reply has no arguments, which is an empty array in CBOR.
+        let more = data(0, &[&receiver.0[..], &[0x80]].concat());
+        let asker = Source { reply: Some(2), more, ..Source::new(&[(1, &ask), (2, send)]) };
+        market.publish(ANN, &asker.module()).unwrap();
+        let asker = market.create(ANN, &asker.module()).unwrap();
+        market.world.payer = Payer::Caller;
+        market.call(ANN, asker, 1, &NONE).unwrap();
+        market.until_idle();
+        assert_eq!(market.world.live.pending(&asker), failed_replies, "with {gas} gas");
+    }
+}
+
+#[test]
 fn messages_that_cause_messages_end_with_the_gas() {
     let (mut market, [one, two]) = market();
     [one, two].into_iter().for_each(|holder| market.buy_gas(holder, LEAST_GAS));
