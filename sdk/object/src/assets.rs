@@ -30,9 +30,6 @@ use crate::table::{Page, PageRange};
 /// some work and a message or two.
 pub const RECEIVER_GAS: u64 = 5_000_000;
 
-/// The gas with which an asset tells an object that its offer has come back.
-pub const RETURNED_GAS: u64 = 500_000;
-
 /// How tools present an asset. Anybody can choose any name, so only an address identifies an asset.
 #[derive(crate::Data, Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metadata {
@@ -48,6 +45,9 @@ pub struct Metadata {
 /// number, a memo, and the receiver's gas if it is not [`RECEIVER_GAS`].
 pub type Offer = (Address, u64, String, Option<u64>);
 
+/// The arguments of `pass_on`: those of an [`Offer`], and who gets the asset if it is refused.
+pub type PassedOffer = (Address, u64, String, Option<u64>, Address);
+
 /// The interface of a fungible token.
 pub struct Token;
 
@@ -60,11 +60,13 @@ impl Token {
     pub const TRANSFER: Handle<Token, (Address, u64), ()> = Handle::with_id(3);
     /// `transfer_and_call(to, amount, memo, gas)` offers the caller's tokens to an object. They
     /// return if it refuses. Send this message with 2,000,000 gas more than the receiver gets. Its
-    /// reply says only that the offer was made. If the tokens return, [`Receiver::RETURNED`]
-    /// follows.
+    /// reply says only that the offer was made, and nothing tells you if the tokens return.
     pub const TRANSFER_AND_CALL: Handle<Token, Offer, ()> = Handle::with_id(4);
     /// `supply()` returns the amount of all tokens.
     pub const SUPPLY: Handle<Token, (), u64> = Handle::with_id(5);
+    /// `pass_on(to, amount, memo, gas, refund_to)` is like [`Token::TRANSFER_AND_CALL`], but gives
+    /// refused tokens to `refund_to`. Use it for tokens that belong to a user. Keys cannot call it.
+    pub const PASS_ON: Handle<Token, PassedOffer, ()> = Handle::with_id(7);
 }
 
 /// The interface of a collection of inscriptions, each of which has a number and one holder.
@@ -83,10 +85,12 @@ impl Inscriptions {
     pub const CONTENT: Handle<Inscriptions, (u64,), Bytes> = Handle::with_id(5);
     /// `held_by(holder, range)` returns the numbers of an account's inscriptions.
     pub const HELD_BY: Handle<Inscriptions, (Address, PageRange), Page<u64>> = Handle::with_id(6);
+    /// `pass_on(to, number, memo, gas, refund_to)` is like [`Token::PASS_ON`].
+    pub const PASS_ON: Handle<Inscriptions, PassedOffer, ()> = Handle::with_id(7);
 }
 
-/// The methods by which an asset tells an object of a transfer. Their arguments are the other
-/// party, the amount or the inscription's number, and an offer's memo.
+/// The methods by which an asset tells an object of an offer. Their arguments are the sender, the
+/// amount or the inscription's number, and the memo.
 pub struct Receiver;
 
 impl Receiver {
@@ -94,6 +98,4 @@ impl Receiver {
     pub const TOKENS: Handle<Receiver, (Address, u64, String), ()> = Handle::with_id(1000);
     /// The method that is marked with `#[inscription_receiver]`.
     pub const INSCRIPTION: Handle<Receiver, (Address, u64, String), ()> = Handle::with_id(1001);
-    /// The method that is marked with `#[asset_returned]`.
-    pub const RETURNED: Handle<Receiver, (Address, u64), ()> = Handle::with_id(1002);
 }

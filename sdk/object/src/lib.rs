@@ -92,8 +92,8 @@ pub use reach::{
 #[doc(hidden)]
 pub use smt_object_macros::SharedObject;
 pub use smt_object_macros::{
-    Data, Row, asset_returned, getter, init, inscription_receiver, joined, left, mutator, receiver,
-    reply, shared_object, token_receiver,
+    Data, Row, getter, init, inscription_receiver, joined, left, mutator, receiver, reply,
+    shared_object, token_receiver,
 };
 pub use state::{Event, List, Value, old};
 pub use table::{Map, Page, PageRange, Row, Table};

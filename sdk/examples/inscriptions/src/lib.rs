@@ -1,4 +1,4 @@
-use smt_object::assets::{Metadata, RECEIVER_GAS, RETURNED_GAS, Receiver};
+use smt_object::assets::{Metadata, Offer, RECEIVER_GAS, Receiver};
 use smt_object::*;
 
 /// The storage that stays free for ten messages, so that strangers who fill the rest cannot lock
@@ -70,12 +70,31 @@ impl Inscriptions {
         memo: String,
         gas: Option<u64>,
     ) -> Result<()> {
+        self.send_offer((to, number, memo, gas), caller())
+    }
+
+    /// Like `transfer_and_call`, for a program that offers a user's inscription. If it is refused,
+    /// it goes to `refund_to`.
+    #[mutator(7, caller_pays)]
+    pub fn pass_on(
+        &mut self,
+        to: Address,
+        number: u64,
+        memo: String,
+        gas: Option<u64>,
+        refund_to: Address,
+    ) -> Result<()> {
+        // A wallet would not show its user that this call gives an inscription away.
+        ensure!(caller().is_object(), "not_an_object", "a key uses `transfer_and_call`");
+        self.send_offer((to, number, memo, gas), refund_to)
+    }
+
+    fn send_offer(&mut self, (to, number, memo, gas): Offer, refund_to: Address) -> Result<()> {
         // Until the reply, the collection itself holds the inscription, so nobody can move it.
         self.transfer(object(), number)?;
         send(to, Receiver::INSCRIPTION, (caller(), number, memo))
             .gas(gas.unwrap_or(RECEIVER_GAS))
-            .reply_gas(if caller().is_object() { 2 * RETURNED_GAS } else { 0 })
-            .then(Self::SETTLED, (caller(), to, number));
+            .then(Self::SETTLED, (to, refund_to, number));
         Ok(())
     }
 
@@ -84,15 +103,12 @@ impl Inscriptions {
     fn settled(
         &mut self,
         reply: Result<()>,
-        from: Address,
         to: Address,
+        refund_to: Address,
         number: u64,
     ) -> Result<()> {
-        let holder = if reply.is_ok() { to } else { from };
+        let holder = if reply.is_ok() { to } else { refund_to };
         self.store(Inscription { holder, ..self.inscription(number)? });
-        if reply.is_err() && from.is_object() {
-            send(from, Receiver::RETURNED, (to, number)).gas(RETURNED_GAS);
-        }
         Ok(())
     }
 

@@ -117,3 +117,15 @@ fn an_object_passes_on_what_it_accepts_and_what_it_refuses_comes_back() {
         assert_eq!(market.get(|market| market.holder(number)), Ok(holder));
     }
 }
+
+#[test]
+fn only_a_program_names_who_gets_a_refused_inscription() {
+    let (mut market, number) = offered_by(ANN);
+    let pass_on =
+        |market: &mut Inscriptions| market.pass_on(gallery(), number, String::new(), None, BOB);
+    assert_eq!(market.by(ANN, pass_on).unwrap_err().kind, "not_an_object");
+    market.by(ANN, |market| market.transfer(gallery(), number)).unwrap();
+    market.by(gallery(), pass_on).unwrap();
+    assert_eq!(market.deliver(), []);
+    assert_eq!(market.get(|market| market.holder(number)), Ok(BOB));
+}

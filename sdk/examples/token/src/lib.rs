@@ -1,4 +1,4 @@
-use smt_object::assets::{Metadata, RECEIVER_GAS, RETURNED_GAS, Receiver};
+use smt_object::assets::{Metadata, Offer, RECEIVER_GAS, Receiver};
 use smt_object::*;
 
 /// The storage that stays free for ten messages, so that strangers who fill the rest with accounts
@@ -68,14 +68,7 @@ impl Token {
         memo: String,
         gas: Option<u64>,
     ) -> Result<()> {
-        self.debit(amount)?;
-        // The receiver's account is opened now, while a lack of room can still refuse the call.
-        self.open(to)?;
-        send(to, Receiver::TOKENS, (caller(), amount, memo))
-            .gas(gas.unwrap_or(RECEIVER_GAS))
-            .reply_gas(if caller().is_object() { 2 * RETURNED_GAS } else { 0 })
-            .then(Self::SETTLED, (caller(), to, amount));
-        Ok(())
+        self.send_offer((to, amount, memo, gas), caller())
     }
 
     #[getter(5)]
@@ -83,15 +76,47 @@ impl Token {
         self.supply
     }
 
-    /// It cannot fail, because it only adds to an account that exists. Its message is prepaid, and
-    /// takes the room that the offer has just freed.
+    /// Like `transfer_and_call`, for a program that offers a user's tokens. If they are refused,
+    /// they go to `refund_to`.
+    #[mutator(7, caller_pays)]
+    pub fn pass_on(
+        &mut self,
+        to: Address,
+        amount: u64,
+        memo: String,
+        gas: Option<u64>,
+        refund_to: Address,
+    ) -> Result<()> {
+        // A wallet would not show its user that this call gives tokens away.
+        ensure!(caller().is_object(), "not_an_object", "a key uses `transfer_and_call`");
+        self.send_offer((to, amount, memo, gas), refund_to)
+    }
+
+    fn send_offer(&mut self, (to, amount, memo, gas): Offer, refund_to: Address) -> Result<()> {
+        self.debit(amount)?;
+        // Both accounts are opened now, while a lack of room can still refuse the call.
+        self.open(to)?;
+        self.open(refund_to)?;
+        send(to, Receiver::TOKENS, (caller(), amount, memo))
+            .gas(gas.unwrap_or(RECEIVER_GAS))
+            .then(Self::SETTLED, (caller(), to, refund_to, amount));
+        Ok(())
+    }
+
+    /// It cannot fail, because it only adds to an account that exists.
     #[reply(10)]
-    fn settled(&mut self, reply: Result<()>, from: Address, to: Address, amount: u64) {
-        self.credit(if reply.is_ok() { to } else { from }, amount);
-        if reply.is_ok() {
+    fn settled(
+        &mut self,
+        reply: Result<()>,
+        from: Address,
+        to: Address,
+        refund_to: Address,
+        amount: u64,
+    ) {
+        let to = if reply.is_ok() { to } else { refund_to };
+        self.credit(to, amount);
+        if to != from {
             self.transferred.emit(&Transfer { from, to, amount });
-        } else if from.is_object() {
-            send(from, Receiver::RETURNED, (to, amount)).gas(RETURNED_GAS);
         }
     }
 

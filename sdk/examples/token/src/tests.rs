@@ -121,6 +121,18 @@ fn a_receiver_spends_tokens_in_the_call_that_accepts_them() {
 }
 
 #[test]
+fn only_a_program_names_who_gets_refused_tokens() {
+    let (mut gold, relay) = (gold(100), object_at(2));
+    let pass_on = |gold: &mut Token| gold.pass_on(SHOP, 30, "coffee".into(), None, BOB);
+    assert_eq!(gold.by(ANN, pass_on).unwrap_err().kind, "not_an_object");
+    gold.by(ANN, |gold| gold.transfer(relay, 30)).unwrap();
+    gold.by(relay, pass_on).unwrap();
+    assert_eq!((gold.deliver(), balances(&gold)), (vec![], [70, 30, 0]));
+    let refund = Transfer { from: relay, to: BOB, amount: 30 };
+    assert_eq!(gold.events("transferred").pop(), Some(refund));
+}
+
+#[test]
 fn a_full_token_opens_no_account_and_still_serves_the_others() {
     let mut gold = gold(100);
     gold.by(ANN, |gold| gold.transfer(SHOP, 1)).unwrap();

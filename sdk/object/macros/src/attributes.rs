@@ -15,8 +15,8 @@ const WITH_ID: [&str; 4] = ["getter", "mutator", "receiver", "reply"];
 const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
 
 /// The attributes of the mutators that assets call, with the ids of `assets::Receiver`.
-const ASSET_RECEIVERS: [(&str, u32); 3] =
-    [("token_receiver", 1000), ("inscription_receiver", 1001), ("asset_returned", 1002)];
+const ASSET_RECEIVERS: [(&str, u32); 2] =
+    [("token_receiver", 1000), ("inscription_receiver", 1001)];
 
 /// The words that may follow the id of a mutator.
 const OPTIONS: [&str; 2] = ["payable", "caller_pays"];

@@ -82,15 +82,6 @@ pub fn inscription_receiver(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the mutator that an asset calls when this object's `transfer_and_call` was refused, and
-/// the asset is back: `#[asset_returned] pub fn returned(&mut self, to: Address, amount: u64)`. For
-/// an inscription, the second argument is its number. Check `caller()` as in `#[token_receiver]`.
-/// The method has 500,000 fuel, and does not run again if it fails.
-#[proc_macro_attribute]
-pub fn asset_returned(_: TokenStream, item: TokenStream) -> TokenStream {
-    misplaced(item)
-}
-
 /// Marks a method that receives the replies to messages that this object has sent:
 /// `#[reply(4)] fn settled(&mut self, reply: Result<()>, order: u64)`. See `Sent::then`. Only the
 /// network can call this method. If it fails, the reply and its money stay pending until somebody

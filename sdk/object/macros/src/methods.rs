@@ -143,15 +143,14 @@ fn entry(id: Option<u32>, attribute: &MethodAttribute, method: &ImplItemFn) -> R
         (attribute.described_kind(), &method.sig, returns(&method.sig));
     let (arguments, mut types) = arguments(attribute.kind, signature)?;
     if attribute.asset_receiver().is_some() {
-        let count = if attribute.kind == "asset_returned" { 2 } else { 3 };
-        if types.len() != count {
-            let text = "an asset passes an `Address`, and the amount or number as a `u64`. A \
-                        receiver also gets the memo as a `String`";
+        if types.len() != 3 {
+            let text = "an asset passes the sender as an `Address`, the amount or number as a \
+                        `u64`, and the memo as a `String`";
             return Err(Error::new_spanned(signature, text));
         }
         // As for a `#[receiver]` below, the forced types make the compiler check the declared ones.
         let forced = [quote!(::smt_object::Address), quote!(u64), quote!(::std::string::String)];
-        types = forced.into_iter().take(count).map(Type::Verbatim).collect();
+        types = forced.into_iter().map(Type::Verbatim).collect();
     }
     if kind == "receiver" {
         if types.len() != 1 {

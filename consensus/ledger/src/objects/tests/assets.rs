@@ -111,21 +111,19 @@ fn holders_can_still_pay_objects_after_a_stranger_has_filled_the_storage() {
 }
 
 #[test]
-fn an_object_passes_tokens_on_and_is_told_if_they_return_even_from_a_full_token() {
+fn an_object_passes_tokens_on_and_their_owner_gets_them_back_even_from_a_full_token() {
     let (mut market, gold) = token(1);
     let taker = market.make(&Source::new(&[(1000, "")]).module(), 1, &quotas::NONE);
     let refuser = market.make(&Source::new(&[(1000, "unreachable")]).module(), 1, &quotas::NONE);
     let relays = [taker, refuser].map(|to| {
-        // It declares the gas that the book names, and stores the arguments of `RETURNED`.
-        let offer = cbor(&(bytes(&to.0), 7, "m".repeat(900), 1_000_000));
+        // It declares the gas that the book names.
+        let offer = cbor(&(bytes(&to.0), 7, "m".repeat(900), 1_000_000, bytes(&key(BOB).0)));
         let pass_on = format!(
-            "(call $send (i32.const 0) (i32.const 4) (i32.const 32) (i32.const {})) (call \
+            "(call $send (i32.const 0) (i32.const 7) (i32.const 32) (i32.const {})) (call \
              $declare_gas (i64.const 3000000))",
             offer.len()
         );
-        let store = "(call $arguments (i32.const 2000)) (call $write (i32.const 2000) (i32.const \
-                     1) (i32.const 2000) (local.get 1))";
-        let methods = Source::new(&[(1000, &pass_on), (1002, store)]);
+        let methods = Source::new(&[(1000, &pass_on)]);
         let relay = Source { more: data(0, &[&gold.0[..], &offer].concat()), ..methods }.module();
         let relay = market.make(&relay, 1, &quotas::NONE);
         market.offer_tokens(BOB, gold, relay, 7, "");
@@ -133,9 +131,8 @@ fn an_object_passes_tokens_on_and_is_told_if_they_return_even_from_a_full_token(
     });
     market.fill(gold);
     market.offer_tokens(BOB, gold, relays[1], 7, "");
-    assert_eq!([taker, relays[0], relays[1]].map(|holder| market.tokens(gold, holder)), [7, 0, 14]);
-    let told = relays.map(|relay| market.world.live.entries(&relay, &[], 1).pop().map(|row| row.1));
-    assert_eq!(told, [None, Some(cbor(&(bytes(&refuser.0), 7)))]);
+    let holders = [taker, relays[0], relays[1], key(BOB)];
+    assert_eq!(holders.map(|holder| market.tokens(gold, holder)), [7, 0, 0, 993]);
     assert_eq!(market.world.live.pending(&gold), 0);
 }
 
