@@ -16,11 +16,14 @@
 //! each gateway in turn, until it is known to be final. That goes on after it has timed out, or
 //! else each fault would cost accounts until none is left.
 //!
+//! Like a client, the generator also leaves a gateway that has let a payment wait. Otherwise it
+//! would pile new payments onto a hung replica, and then measure how that works them off.
+//!
 //! Invariant, checked after every run: offered = final + rejected + expired + timed out + still
 //! open.
 
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
 use smt_api::error::ErrorKind;
 
@@ -41,6 +44,8 @@ const BACKOFF_MAX: u64 = 1_000_000_000;
 /// How often a payment returns to a gateway that is busy, or whose connections are full, before it
 /// tries the others.
 const BUSY_TRIES: u16 = 3;
+/// How long a gateway that has let a payment wait gets no new ones.
+const AVOIDED: u64 = 10_000_000_000;
 /// Most payments kept for the check of receipts: the newest, because replicas may have deleted
 /// older receipts.
 const SAMPLES_MAX: usize = 2_000;
@@ -58,6 +63,9 @@ pub struct LoadLedger {
     deadlines: VecDeque<(u64, Key)>,
     /// For each time that a payment was sent: when it should be final, and its tries until then.
     rechecks: VecDeque<(u64, Key, u16)>,
+    /// For each shard: the queue whose gateway has last let a payment wait, and until when it is
+    /// avoided. There is only one, so that an outage of all gateways does not crowd a single one.
+    avoided: BTreeMap<u32, (usize, u64)>,
     counts: Counts,
     /// Payments that wait for an account, and pending ones that have not ended.
     open: u64,
@@ -94,6 +102,7 @@ impl LoadLedger {
             retries: BinaryHeap::new(),
             deadlines: VecDeque::new(),
             rechecks: VecDeque::new(),
+            avoided: BTreeMap::new(),
             counts: Counts::default(),
             open: 0,
             tails: 0,
@@ -154,14 +163,27 @@ impl LoadLedger {
         self.step = self.step.wrapping_add(1);
     }
 
-    /// A payment is due in a queue.
-    pub fn arrive(&mut self, queue: usize, intended: u64, figures: &mut Figures) {
+    /// A payment is due in a queue. If that is avoided, the shard's other queues take turns.
+    pub fn arrive(&mut self, mut queue: usize, intended: u64, figures: &mut Figures) {
+        let avoided = self.queues.get(queue).and_then(|it| self.avoided.get(&it.shard));
+        if avoided.is_some_and(|(avoided, until)| *avoided == queue && intended < *until) {
+            let others = self.rules.gateways.len().saturating_sub(1) as u64;
+            for _ in 0..=self.counts.offered.checked_rem(others).unwrap_or(0) {
+                queue = self.after(queue);
+            }
+        }
         if let Some(queue) = self.queues.get_mut(queue) {
             queue.waiting.push_back(intended);
             self.counts.offered = self.counts.offered.saturating_add(1);
             self.open = self.open.saturating_add(1);
             figures.offered();
         }
+    }
+
+    /// Returns the queue of the same shard's next gateway.
+    fn after(&self, queue: usize) -> usize {
+        let (next, width) = (queue.saturating_add(1), self.rules.gateways.len());
+        if next.is_multiple_of(width) { next.saturating_sub(width) } else { next }
     }
 
     /// Whether a queue has something to send.
@@ -316,15 +338,14 @@ impl LoadLedger {
     /// and the shard's next gateway gets it too.
     fn retry(&mut self, key: Key, reason: &str, has_failed: bool, now: u64) {
         add_one(self.counts.refusals.entry(reason.to_owned()).or_default());
-        let width = u16::try_from(self.rules.gateways.len()).unwrap_or(1);
+        let Some(via) = self.pending(key).map(|pending| pending.via) else { return };
+        let next = u16::try_from(self.after(via.into())).unwrap_or(via);
         let Some(pending) = self.pending(key).filter(|pending| !pending.has(QUEUED)) else {
             return;
         };
         pending.flags |= QUEUED | if has_failed { IN_DOUBT } else { 0 };
         if has_failed || pending.tries >= BUSY_TRIES {
-            let next = pending.via.saturating_add(1);
-            pending.via =
-                if next.is_multiple_of(width) { next.saturating_sub(width) } else { next };
+            pending.via = next;
         }
         let doubled = BACKOFF.saturating_mul(1 << pending.tries.min(8)).min(BACKOFF_MAX);
         pending.tries = pending.tries.saturating_add(1);
@@ -481,12 +502,12 @@ impl LoadLedger {
             self.rechecks.front().copied().filter(|(due, ..)| *due <= now)
         {
             self.rechecks.pop_front();
-            if self
-                .pending(key)
-                .is_some_and(|pending| pending.tries == tries && !pending.is_final())
-            {
-                self.retry(key, "not_final_in_time", true, now);
+            let late = self.pending(key).filter(|it| it.tries == tries && !it.is_final());
+            let Some(via) = late.map(|pending| usize::from(pending.via)) else { continue };
+            if let Some(queue) = self.queues.get(via) {
+                self.avoided.insert(queue.shard, (via, now.saturating_add(AVOIDED)));
             }
+            self.retry(key, "not_final_in_time", true, now);
         }
         while let Some((_, key)) = self.deadlines.front().copied().filter(|(due, _)| *due <= now) {
             self.deadlines.pop_front();

@@ -17,7 +17,7 @@ pub struct Rules {
     /// A payment not final this long after its intended time is given up, nanoseconds.
     pub give_up: u64,
     /// A payment that is not known to be final this long after it was sent goes to the next
-    /// gateway.
+    /// gateway. The client libraries wait as long.
     pub resend: u64,
     /// Every n-th final payment's receipt is checked; 0 is none.
     pub receipt_every: u64,
@@ -37,7 +37,7 @@ impl Rules {
             readers,
             any_reader: false,
             give_up,
-            resend: 3_000_000_000,
+            resend: 2_000_000_000,
             receipt_every,
         }
     }

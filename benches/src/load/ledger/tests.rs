@@ -250,8 +250,24 @@ fn unanswered_payment_goes_round_the_gateways_of_its_shard_even_after_its_timeou
     let mut bench = Bench::new(1);
     bench.ledger = LoadLedger::new(accounts(1, 3, PLAN), 3, Rules::new(3, None, 10 * SECOND, 0));
     bench.ledger.arrive(4, 0, &mut bench.figures);
-    assert_eq!(bench.queues_used(0..18), [4, 5, 3, 4, 5]);
+    assert_eq!(bench.queues_used(0..14), [4, 5, 3, 4, 5]);
     assert_eq!(bench.adds_up().timed_out, 1);
+}
+
+#[test]
+fn new_payments_avoid_a_silent_gateway_for_a_while() {
+    let mut bench = Bench::new(1);
+    bench.ledger = LoadLedger::new(accounts(0, 30, PLAN), 1, Rules::new(3, None, 60 * SECOND, 0));
+    bench.arrive(0);
+    let sent = bench.send(0);
+    bench.tick(2 * SECOND);
+    bench.tell(1, Stage::Final, &sent[0], 2 * SECOND);
+    let waiting =
+        |bench: &Bench| Vec::from_iter(bench.ledger.queues.iter().map(|it| it.waiting.len()));
+    (0..4).for_each(|_| bench.arrive(3 * SECOND));
+    assert_eq!(waiting(&bench), [0, 2, 2]);
+    bench.arrive(2 * SECOND + AVOIDED);
+    assert_eq!(waiting(&bench), [1, 2, 2]);
 }
 
 #[test]
