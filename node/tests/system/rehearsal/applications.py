@@ -30,18 +30,19 @@ def object_command(net, role, words):
     return json.loads(net.users.run(f"smt-node object {words} --key-file {role}.key --yes --json"))
 
 
-def publish(net, module):
-    """Returns the address of a new object, which has the usual storage and rates."""
-    words = f"publish {shlex.quote(str(module))} --gas-money {plan.GAS_AMOUNT}"
+def publish(net, module, flags=""):
+    """Returns the address of a new object, which has the usual rates."""
+    words = f"publish {shlex.quote(str(module))} --gas-money {plan.GAS_AMOUNT} {flags}"
     return object_command(net, "developer", words)["object"]
 
 
 class Application(Actor):
     """An object and two users. They are guests with new keys and no money, like the attackers."""
 
-    def __init__(self, name, net):
+    def __init__(self, name, net, flags=""):
         super().__init__(name)
-        self.address = publish(net, net.options.release / f"share/smt-node/programs/{name}.wasm")
+        module = net.options.release / f"share/smt-node/programs/{name}.wasm"
+        self.address = publish(net, module, flags)
         net.users.run(
             f"smt-node object client {self.address} --language python --library package --out {name}"
         )
@@ -73,7 +74,7 @@ class Chat(Application):
     pause_seconds = 1
 
     def __init__(self, net):
-        super().__init__("chat", net)
+        super().__init__("chat", net, f"--units {plan.CHAT_UNITS}")
         self._posted = []
 
     def step(self):

@@ -33,3 +33,5 @@ PAYERS = 20_000
 ATTACKERS, BALANCE = 32, 1 << 44
 #: What a developer spends on the gas of an application. No run uses it up.
 GAS_AMOUNT = 100_000_000
+#: The chat's storage. The usual 16 units hold only 750 messages, and each attacker has 256.
+CHAT_UNITS = 32
