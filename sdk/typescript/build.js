@@ -35,6 +35,8 @@ async function script() {
   const options = {
     bundle: true,
     minify: true,
+    // Node prints the line of an uncaught error.
+    lineLimit: 200,
     format: "esm",
     target: "es2022",
     write: false,

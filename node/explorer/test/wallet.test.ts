@@ -152,9 +152,10 @@ describe("the wallet", options, () => {
           await approve(wallet);
           await until(async () => (await payments()) === 1);
         },
-        "declined after that": async (wallet) => {
+        "left after that": async (wallet) => {
           await says(wallet, "you have paid this already");
-          await wallet.click("text=Decline").catch(() => undefined);
+          await wallet.click("button:text-is('Close')").catch(() => undefined);
+          await says(shop, "fails with outcome_unknown");
         },
       };
       node.alter = withoutProofs;
@@ -204,6 +205,8 @@ describe("the wallet", options, () => {
 
       await approve(await click(shop, `market.transfer("${payee}", 1n)`));
       await says(shop, "fails with not_found");
+      const withoutPrice = `market.buy(1n, { pay: null }).catch((error) => error.kind)`;
+      assert.equal(await shop.evaluate(withoutPrice), "invalid_value");
       const refused = await click(shop, `market.buy(${(await held())[0]}n, { pay: 5n })`);
       await approve(refused);
       await says(refused, "sends the money back");
@@ -246,27 +249,25 @@ describe("the wallet", options, () => {
       }
       assert.equal(await payments(), 2);
 
-      // This is the server of "Let customers pay". It gives its link to `open`.
+      // This is the server of "Let customers pay". Its order is paid by link.
       const connection = new smt.Connection(net.url, { WebSocket });
-      const server = blocksOf("apps/checkout.md", "ts")[1]!.replace(
-        "\nfor ",
-        "\nawait open(link);\nfor ",
-      );
+      const server = blocksOf("apps/checkout.md", "ts")[1]!.replace(/^import .*/, "");
       const names = {
         ...smt,
         connection,
         GENESIS_HASH: net.network,
-        WALLET_URL: net.walletUrl,
         SHOP: inAnotherShard(address),
       };
       let order = "";
-      const open = async (url: string) => approve(await visit(phone, (order = url)));
+      const sendToCustomer = async (request: smt.WalletRequest) =>
+        approve(await visit(phone, (order = link(request))));
       // Closing the connection ends a server that misses the payment.
       setTimeout(() => connection.close(), 60_000).unref();
-      await new Function(...Object.keys(names), "open", `return (async () => { ${server} })()`)(
-        ...Object.values(names),
-        open,
-      );
+      await new Function(
+        ...Object.keys(names),
+        "sendToCustomer",
+        `return (async () => { ${server} })()`,
+      )(...Object.values(names), sendToCustomer);
       connection.close();
       const [words, passphrase] = [join(folder, "words"), join(folder, "passphrase")];
       for (const file of [words, passphrase]) writeFileSync(file, phrase, { mode: 0o600 });
@@ -319,6 +320,16 @@ describe("the wallet", options, () => {
       assert.equal(await payments(), 2);
     }));
 
+  test("a customer learns what she lacks before she approves", () =>
+    withCustomer(async ({ shop, address }) => {
+      const { balance } = await call(net.url, "smt_getAccount", { address });
+      const wallet = await click(shop, `wallet.pay("${payee}", ${balance}n)`);
+      await says(wallet, /You lack 1\sGOLD/);
+      await wallet.screenshot({ path: "out/shots/wallet-lacking.png", fullPage: true });
+      await wallet.click("text=Decline").catch(() => undefined);
+      await says(shop, "fails with declined");
+    }));
+
   test("a payment without an answer can be cancelled, and the site gets the proof", () =>
     withCustomer(async ({ shop, payments, node }) => {
       node.alter = (message) => message.replace('"next_seq":"0"', '"next_seq":"5000"');
@@ -327,7 +338,7 @@ describe("the wallet", options, () => {
       await wallet.waitForSelector("text=It is never paid twice", { timeout: 60_000 });
       node.alter = (message) => message;
       await approve(wallet, "#cancel");
-      await says(wallet, "Cancelled.");
+      await says(wallet, /Not paid.*Cancelled\./);
       await says(shop, "fails with cancelled");
       assert.equal(await payments(), 1);
     }));

@@ -240,6 +240,7 @@ export class SharedObject {
     const { pay = 0n, id, timeout, signal } = options;
     if (pay === 0n) return this.change(method, form, values, returns, options);
     const make = async () => {
+      if (typeof pay !== "bigint") throw new SmtError("invalid_value", "`pay` is a bigint");
       const args = this.#encode(method, form, values).arguments;
       if (args.length > SENT_BYTES_MAX) {
         throw new SmtError(

@@ -47,7 +47,8 @@ const POLL_MS = 250;
  * blocks the window. Errors include:
  *
  * - `declined`: the user has said no.
- * - `outcome_unknown`: the window was closed. Repeating the call continues the same request.
+ * - `outcome_unknown`: the window was closed, or the user has left it after approving. Repeating the
+ *   call continues the same request.
  * - `window_blocked`, and `wallet_busy` while an earlier request's window is still open.
  * - `bad_request` and `wrong_network`: the wallet does not accept the request.
  */

@@ -30,8 +30,15 @@ const SUCCESS_MS = 1500;
 /** The age from which the wallet believes that the network has forgotten an id. */
 const LOST_AFTER_MS = 86_400_000;
 
-function decline(sender: Sender, signed = false, kind = "declined") {
-  sender.reply({ error: { kind, message: "the user has declined the request", signed } });
+/** The ways in which a user can leave a request without an outcome. */
+const EXITS = {
+  declined: "the user has declined the request",
+  outcome_unknown: "the user has approved the request before, so it may have happened",
+  abandoned: "the user has given up a request that is too old",
+};
+
+function decline(sender: Sender, signed = false, kind: keyof typeof EXITS = "declined") {
+  sender.reply({ error: { kind, message: EXITS[kind], signed } });
   sender.leave();
 }
 
@@ -131,6 +138,11 @@ function unsettledText(ending: Ending, isPayment: boolean): string {
         `(${foreign(error.message)})`;
 }
 
+function headingOf({ error }: Ending, isPayment: boolean): string {
+  if (isPayment) return error ? "Not paid" : "Paid";
+  return error ? "The call has not succeeded" : "Done";
+}
+
 function Proven({ ending: { paid, error }, isPayment }: { ending: Ending; isPayment: boolean }) {
   if (error?.is("cancelled")) return <Notice>Cancelled. This request will never pay.</Notice>;
   if (error?.is("expired"))
@@ -169,15 +181,17 @@ function useWasPaid({ request }: Plan, id?: string): boolean {
 export function Approval({ sender, plan }: { sender: Sender; plan: Plan }) {
   const { network, address } = useAccount();
   const gas = useAsked(() => gasToBuy(network, plan, address), address);
+  const question = plan.request.amount ? "Approve this payment?" : "Approve this call?";
+  const [heading, setHeading] = useState(question);
   return (
-    <Page title={plan.request.amount ? "Approve this payment?" : "Approve this call?"}>
+    <Page title={heading}>
       <Asker of={sender} />
       {gas.reply === undefined ? (
         <Trouble of={gas.error} what="Your gas" />
       ) : (
         <Card>
           <Terms plan={plan} gasMoney={gas.reply} />
-          <Decision sender={sender} plan={plan} gasMoney={gas.reply} />
+          <Decision sender={sender} plan={plan} gasMoney={gas.reply} setHeading={setHeading} />
         </Card>
       )}
     </Page>
@@ -187,7 +201,17 @@ export function Approval({ sender, plan }: { sender: Sender; plan: Plan }) {
 /**
  * Renders the form that approves or declines a plan, carries the plan out, and shows the result.
  */
-function Decision({ sender, plan, gasMoney }: { sender: Sender; plan: Plan; gasMoney: bigint }) {
+function Decision({
+  sender,
+  plan,
+  gasMoney,
+  setHeading,
+}: {
+  sender: Sender;
+  plan: Plan;
+  gasMoney: bigint;
+  setHeading(text: string): void;
+}) {
   const { network, address, vault } = useAccount();
   const { request, asset } = plan;
   const open = useMemo(() => new OpenId(address, termsIn(request)), []);
@@ -201,8 +225,10 @@ function Decision({ sender, plan, gasMoney }: { sender: Sender; plan: Plan; gasM
   // The id stays open (see `OpenId`) until the outcome is on the screen, because the user may close
   // the window.
   useEffect(() => {
-    if (isOver) open.close(ending.id);
-    if (isOver && !error && sender.kind === "site") setTimeout(sender.leave, SUCCESS_MS);
+    if (!isOver) return;
+    open.close(ending.id);
+    setHeading(headingOf(ending, isPayment));
+    if (!error && sender.kind === "site") setTimeout(sender.leave, SUCCESS_MS);
   }, [ending]);
 
   const submit = async ({ passphrase, isListed }: Record<string, string>, button?: string) => {
@@ -222,7 +248,9 @@ function Decision({ sender, plan, gasMoney }: { sender: Sender; plan: Plan; gasM
     }
   };
   const giveUp = () => {
-    if (!ending || !isLost(ending)) return decline(sender, isSigned);
+    // After `declined`, a shop may take the order for unpaid and begin another.
+    const kind = isSigned || wasPaid ? "outcome_unknown" : "declined";
+    if (!ending || !isLost(ending)) return decline(sender, isSigned, kind);
     open.close(ending.id);
     decline(sender, isSigned, "abandoned");
   };
@@ -249,12 +277,15 @@ function Decision({ sender, plan, gasMoney }: { sender: Sender; plan: Plan; gasM
     );
   return (
     <>
-      {(isPayment || gasMoney > 0n) && (
+      {(isPayment || gasMoney > 0n) && !wasPaid && (
         <Funds needed={(request.amount || gasMoney) + network.fee} />
       )}
       <Lacking plan={plan} />
       {wasPaid && (
-        <Notice>The node says that you have paid this already. It will not be paid twice.</Notice>
+        <Notice>
+          The node says that you have paid this already. It will not be paid twice, so approve it
+          again to get the receipt.
+        </Notice>
       )}
       <Form submit={submit}>
         {asset && !assetList.value.includes(asset.address) && (
@@ -273,7 +304,13 @@ function Decision({ sender, plan, gasMoney }: { sender: Sender; plan: Plan; gasM
         {error && <Notice tone="warn">{unsettledText(ending!, isPayment)}</Notice>}
         <div class="choices">
           <button type="button" onClick={giveUp}>
-            {ending && isLost(ending) ? "Begin anew" : isSigned ? "Decide later" : "Decline"}
+            {ending && isLost(ending)
+              ? "Begin anew"
+              : isSigned
+                ? "Decide later"
+                : wasPaid
+                  ? "Close"
+                  : "Decline"}
           </button>
           <button class="primary" disabled={!isArmed}>
             {!error ? "Approve" : isPayment ? "Pay" : "Try again"}
@@ -290,6 +327,7 @@ function Funds({ needed }: { needed: bigint }) {
   // The balance has no badge, because "verified" here would seem to vouch for the request.
   const { live } = useBalances(useAccount().address);
   if (!live) return null;
+  const lacking = needed - BigInt(live.balance);
   return (
     <>
       <Facts
@@ -302,7 +340,14 @@ function Funds({ needed }: { needed: bigint }) {
           ],
         ]}
       />
-      {BigInt(live.balance) < needed && <Faucet />}
+      {lacking > 0n && (
+        <>
+          <Notice tone="warn">
+            You lack <Money of={lacking} />.
+          </Notice>
+          <Faucet />
+        </>
+      )}
     </>
   );
 }

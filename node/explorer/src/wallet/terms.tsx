@@ -96,7 +96,7 @@ export function Terms({ plan, gasMoney }: { plan: Plan; gasMoney: bigint }) {
             call?.asset ? <AssetName of={call.asset} /> : <Id of={payee!} full />,
           ],
           ["Call", call && <Quoted text={call.text} />],
-          ["Memo, written by the sender", !!memo && <Quoted text={JSON.stringify(memo)} />],
+          ["Memo, from the request", !!memo && <Quoted text={JSON.stringify(memo)} />],
           [
             "Fee",
             hasMoney && network.fee > 0n && (
