@@ -1,8 +1,8 @@
 use smt_object::assets::{Metadata, Offer, RECEIVER_GAS, Receiver};
 use smt_object::*;
 
-/// The storage that stays free for ten messages, so that strangers who fill the rest with accounts
-/// cannot lock the tokens in.
+/// The storage that stays free for ten messages, so that offers still work after strangers have
+/// filled the rest with accounts.
 const ROOM_BYTES: u64 = 36 << 10;
 /// The storage by which an account can grow with its balance.
 const GROWTH_BYTES: u64 = 12;

@@ -101,6 +101,27 @@ fn no_holder_can_spend_a_tokens_gas() {
 }
 
 #[test]
+fn no_answer_is_too_long_for_a_collection_without_gas_to_settle() {
+    const INSCRIBE: u32 = 12;
+    let (mut market, _) = token(1);
+    let collection = market.make(&module("inscriptions"), 4, &quotas::NONE);
+    let refusal = cbor(&("k".repeat(32), "t".repeat(4_000)));
+    let long = [500, 1_000, 4_000].map(|count| (cbor(&vec![0u8; count]), 0));
+    for (answer, code) in long.into_iter().chain([(refusal, 1)]) {
+        let body = format!(
+            "(call $answer (i32.const 0) (i32.const {})) (return (i32.const {code}))",
+            answer.len()
+        );
+        let receiver = Source { more: data(0, &answer), ..Source::new(&[(1001, &body)]) }.module();
+        let receiver = market.make(&receiver, 1, &quotas::NONE);
+        let number = market.call(BOB, collection, INSCRIBE, &(bytes(b"poem"),)).unwrap();
+        let number = ciborium::from_reader(&number[..]).unwrap();
+        market.offer_tokens(BOB, collection, receiver, number, "");
+        assert_eq!(market.world.live.pending(&collection), 0, "{} bytes", answer.len());
+    }
+}
+
+#[test]
 fn holders_can_still_pay_objects_after_a_stranger_has_filled_the_storage() {
     let (mut market, gold) = token(1);
     let taker = market.make(&Source::new(&[(1000, "")]).module(), 1, &quotas::NONE);
