@@ -818,6 +818,10 @@ pub struct NodeInfo {
     pub readiness: Readiness,
     /// Why the node is not ready. Empty if it is ready.
     pub readiness_reasons: Vec<String>,
+    /// Whether the node's shard has ended for a restart. The node then serves its last state, which
+    /// the new network may have changed since.
+    #[schemars(example = false)]
+    pub ended: bool,
     /// The time of this node's shard, microseconds since 1970. For an operation's expiry use
     /// `smt_getTime`, because shards can differ.
     pub time_us: Decimal<u64>,

@@ -160,8 +160,8 @@ fn deal_seats(
     }
     if let Some((short, _)) = operators.iter().find(|(it, _)| it.offers().len() < shards) {
         problems.push(format!(
-            "{} cannot run a replica in each of the {shards} shards, so ask for --seats {shards} \
-             or use fewer shards",
+            "{} cannot run a replica in each of the {shards} shards, so ask for a new operator \
+             file with --seats {shards}, or use fewer shards",
             short.name()
         ));
     }

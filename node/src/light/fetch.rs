@@ -16,7 +16,7 @@ use smt_api::schema::{ByAddress, ById, Empty, LinkQuery, ObjectProofQuery};
 use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_api::{Client, ClientError, methods};
 use smt_base::durable;
-use smt_base::output::{Exit, Failure, Report};
+use smt_base::output::{Exit, Failure, Report, one_line};
 use smt_client::EndpointUrl;
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest, ShardAddress};
@@ -73,7 +73,13 @@ enum Subject {
 }
 
 fn failed(error: ClientError) -> Failure {
-    Failure::new(Exit::Failed, "not_fetched", &error)
+    match error {
+        // Its own text would end with a second kind.
+        ClientError::Rpc(error) => {
+            Failure::text(Exit::Failed, "not_fetched", one_line(&error.message))
+        }
+        error => Failure::new(Exit::Failed, "not_fetched", &error),
+    }
 }
 
 fn invalid(error: impl std::fmt::Display) -> Failure {

@@ -625,9 +625,7 @@ def survivor(stack, _):
     )
     old_folder = net.joe.folder
     net.export(by=[net.joe])
-    start = (
-        f"cd {old_folder}; {command(FOUNDING, 'run()')}; run --keys keys/joe-1.key --state state/1"
-    )
+    start = f"cd {old_folder}; {command(FOUNDING, 'run()')}; run --keys keys/joe-1.key --state state/joe-1"
     check("was exported" in net.joe.attempt(start).stderr, "an exported store does not run again")
 
     page = resized(RESTART, 1, 4)
@@ -646,7 +644,7 @@ def survivor(stack, _):
     # Joe calls the restart off.
     net.joe.kill()
     net.joe.folder = old_folder
-    (old_folder / "state/1/exported").unlink()
+    (old_folder / "state/joe-1/exported").unlink()
     net.joe.spawn([start])
     until(
         "the old replica runs",
@@ -800,7 +798,7 @@ def planned(stack, _):
     # Only Ada keeps an archive at first, and all stores are pruned.
     for operator in (net.ada, net.bob, net.eve, net.joe):
         operator.env["SMT_RETAIN_EPOCHS"] = "64"
-    net.ada.env["SMT_ARCHIVE"], net.more = "state/1/archive", "epoch_ms = 200\n"
+    net.ada.env["SMT_ARCHIVE"], net.more = "state/ada-1/archive", "epoch_ms = 200\n"
     net.found("[accounts]\n" + "".join(f"{it.address(PREFIX)} = {10**9}\n" for it in funded), 1, 4)
     del net.ada.env["SMT_ARCHIVE"]
 
@@ -869,11 +867,27 @@ def planned(stack, _):
         f"smt-node wallet send --key-file rich.key --to {payee} --amount 1 --json"
     )
     check(json.loads(sent.stdout)["kind"] == "ended", "and the wallet")
+    read = net.user.attempt(f"smt-node wallet balance {payee}")
+    check(read.returncode == 0 and "has ended" in read.stderr, "it warns of an old balance")
     net.hash = new_hash
     net.joe.run("mv state/joe-1 aside")
     check("only once" in net.joe.attempt(confirm).stderr, "a repeat grants no second first start")
     net.joe.run("mv aside state/joe-1")
     net.joe.run(confirm)
+    for operator in (net.bob, net.eve, net.joe):
+        operator.kill()
+    [replica] = (net.ada.folder.parent / "state").glob("ada-*/lock")
+    os.kill(int(replica.read_text()), signal.SIGKILL)
+    until(
+        "a follower says so too once its replicas are gone",
+        lambda: (
+            launcher.reply(net.url, "smt_submitTransaction", {"payment": recent.signed.hex()})[
+                "error"
+            ]["data"]["kind"]
+            == "ended"
+        ),
+    )
+    net.ada.kill()
     net.switch(page, 3)
 
     again = pay(payee, 1, id=recent_id, wait="credited")

@@ -15,7 +15,7 @@ use smt_api::schema::{
     Account, ByAddress, ById, Empty, Faucet, NetworkKind, NodeInfo, ObjectProofQuery, Readiness,
     Submitted,
 };
-use smt_base::output::{Exit, Failure};
+use smt_base::output::{Exit, Failure, say};
 use smt_client::blocking::block_on;
 use smt_client::{Connection, EndpointUrl, Error, Key, Payment};
 use smt_types::crypto::SecretKey;
@@ -143,6 +143,11 @@ impl Remote {
         wanted: Option<Digest>,
     ) -> Result<Network, NetworkError> {
         let info = self.request::<methods::GetNodeInfo>(&Empty {})?;
+        if info.ended {
+            say("warning: this network has ended for a restart, so its answers may be outdated. \
+                 Get the new genesis hash from its operators, and pin it with `smt-node network \
+                 add`");
+        }
         let network = Network::contact(wallet_dir, &info, wanted, |hash| self.genesis(hash))?;
         self.connection()?.set_network((*network).clone())?;
         Ok(network)

@@ -222,8 +222,9 @@ impl Connection {
         let reply = match (self.call_once("smt_getVerdict", &params).await, submitted) {
             (Ok(reply), _) => reply,
             (Err(error), _) if error.is(&["too_old"]) => {
-                let text = "the endpoint reports that the network has forgotten this id, so the \
-                            call may have run. If the id is new, this device's clock is behind";
+                let text = "the endpoint reports that the network has forgotten this id, as it \
+                            does after some time or a restart. So the call may have run. If the \
+                            id is new, this device's clock is behind";
                 return Err(Setback::Claim(Error::new("too_old", text)));
             }
             (Err(_), Err(error)) if is_turned_away(&error, deadline) => {

@@ -469,7 +469,14 @@ impl Forwarder {
                 Err(error) => errors.push(error),
             }
         }
-        outdated.iter().find_map(accept).ok_or_else(|| unanswered(shard, request, errors))
+        if let Some(taken) = outdated.iter().find_map(accept) {
+            return Ok(taken);
+        }
+        // The replicas of an ended network never return, so the client should not wait for them.
+        if request.recipients() == 0 {
+            self.node.check_not_ended()?;
+        }
+        Err(unanswered(shard, request, errors))
     }
 
     /// Sends a call to one replica, and waits for the answer until `grace` after the call's

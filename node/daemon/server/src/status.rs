@@ -65,6 +65,7 @@ impl Status {
             epoch_ms: view.genesis.epoch_ms,
             readiness: health.readiness,
             readiness_reasons: health.reasons,
+            ended: self.node.handle.pulse().has_ended,
             time_us: Decimal(self.node.shard_time_us()),
             uptime_ms: Decimal(view.clock.uptime_ms()),
             lamport: Decimal(lamport.0),

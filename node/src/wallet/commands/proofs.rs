@@ -20,7 +20,7 @@ use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::payment::Intent;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, RanOperation, Record};
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
-use smt_types::{Address, Amount, Canonical, Digest, Genesis, PaymentId, ShardAddress};
+use smt_types::{Address, Amount, Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
 use smt_wallet::IntoFailure;
 use smt_wallet::network::{self, Network};
 use smt_wallet::receipts;
@@ -232,12 +232,11 @@ pub(super) fn payment_report(
         Intent::Pay => (format!("paid {terms}"), Some(true)),
     };
     let human = format!(
-        "verified: {payer} {what}\nfinal in epoch {}, seq {}{served}\npayment {}\nnetwork {}, \
-         genesis {hash}",
+        "verified: {payer} {what}\nfinal in epoch {}, seq {}{served}\npayment {}\n{}",
         proven.epoch(),
         payment.seq,
         proven.id(),
-        payment.network,
+        origin(payment.network, genesis, hash),
     );
     let json = json!({
         "id": proven.id().to_string(),
@@ -257,6 +256,14 @@ pub(super) fn payment_report(
         "receipt": hex::encode(bytes),
     });
     Report::new(human, json)
+}
+
+/// Names the network in which a record was made, and the genesis that has verified it.
+fn origin(network: NetworkId, genesis: &Genesis, hash: Digest) -> String {
+    if network == genesis.network {
+        return format!("network {network}, genesis {hash}");
+    }
+    format!("network {network}, which was restarted as network {}, genesis {hash}", genesis.network)
 }
 
 /// Verifies a history receipt. Returns the report, and the id and shard of the record.
@@ -285,7 +292,7 @@ fn verified_record(
     ));
     text.extend([
         format!("id {id}"),
-        format!("network {}, genesis {}", receipt.header.network, network.hash()),
+        origin(receipt.header.network, network.genesis(), network.hash()),
     ]);
     let common = json!({
         "id": id.to_hex(),

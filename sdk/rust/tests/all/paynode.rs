@@ -526,6 +526,7 @@ impl PayNode {
             } else {
                 schema::Readiness::Ready
             },
+            ended: false,
             faucet: state
                 .faucet
                 .map(|_| schema::FaucetInfo { amount_default: Decimal(100), ..example() }),
