@@ -164,6 +164,12 @@ fn describe(
             ),
         );
     }
+    let approving =
+        seats.iter().flat_map(|all| &all.seats).filter(|seat| !seat.approves.is_empty()).count();
+    if approving > 0 {
+        let size = info.committee_size;
+        row("changes", format!("approved by {approving} of {size} seats; --seats shows them"));
+    }
     if let Some(counters) = counters {
         let refused: u64 = counters.payments_refused.iter().map(|refused| refused.count.0).sum();
         let (taken, waiting) = (counters.payments_received, counters.waiting);

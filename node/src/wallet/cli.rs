@@ -8,7 +8,7 @@ pub mod private;
 use super::choice::Choice;
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use smt_client::{EndpointUrl, Stage};
-use smt_types::{Amount, Digest, NetworkKind, ShardAddress};
+use smt_types::{Amount, Digest, NetworkKind, RequestId, ShardAddress};
 use smt_wallet::ids::Once;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::phrase::ACCOUNT_MAX;
@@ -377,7 +377,7 @@ pub struct History {
 #[derive(Debug, Args)]
 pub struct FetchReceipt {
     /// The hash of the payment or operation, 64 hex digits
-    #[arg(value_name = "HASH", value_parser = parse_digest)]
+    #[arg(value_name = "HASH", value_parser = parse_record_hash)]
     pub id: Digest,
     /// For an object's payment or an operation: fetch the receipt from the history of this payee,
     /// payer or object
@@ -517,4 +517,15 @@ pub(crate) fn parse_amount(text: &str) -> Result<Amount, String> {
 
 pub(crate) fn parse_digest(text: &str) -> Result<Digest, String> {
     Digest::from_hex(text.trim()).ok_or_else(|| "expected 64 hex digits".into())
+}
+
+/// Parses the hash of a payment or an operation. Commands print it beside the request's id, so
+/// users mistake one for the other.
+fn parse_record_hash(text: &str) -> Result<Digest, String> {
+    if text.trim().parse::<RequestId>().is_ok() {
+        return Err("this is the id of a request, but a receipt needs a hash. `wallet history` \
+                    prints those of payments, and `object call --json` that of an operation"
+            .into());
+    }
+    parse_digest(text)
 }

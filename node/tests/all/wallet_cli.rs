@@ -210,6 +210,13 @@ fn key_goes_in_pays_and_its_receipt_verifies_offline() {
 }
 
 #[test]
+fn a_request_id_is_not_taken_for_a_hash() {
+    let id = smt_client::new_id().to_string();
+    let refused = Program::try_parse_from(["smt-node", "wallet", "receipt", &id]).err().unwrap();
+    assert!(refused.to_string().contains("`wallet history`"), "{refused}");
+}
+
+#[test]
 fn offline_signing_and_submitting_apart() {
     let home = Home::new();
     let signed = home.json(&sign("TO --amount 5 --seq 0 --out @paper-5"));

@@ -9,6 +9,7 @@ import os
 import pty
 import re
 import signal
+import socket
 import sys
 import time
 
@@ -160,6 +161,24 @@ def owners(net):
     )
 
 
+def pending_change(net):
+    def status():
+        return net.attempt("status", "--state", "1").stdout
+
+    net.smt("seat", "approve", "--fuel-per-second", 150_000_000, "--state", "0", "--confirm")
+    until("another operator sees the approval", lambda: "approved by 1 of 3 seats" in status())
+    net.smt("seat", "withdraw", "--budgets", "--state", "0")
+    until("and its withdrawal", lambda: "approved by" not in status())
+
+
+def busy_port(net):
+    node = net["2"]
+    net.stop(node)
+    with socket.create_server((HOST, node.port)):
+        refused = net.attempt(*node.words()[1:])
+    check("--rpc gives another" in refused.stderr, "the error of a busy port names the flag")
+
+
 def settings(net):
     def show(*flags, **variables):
         return launcher.smt("config", *flags, env=launcher.environment(**variables))
@@ -178,7 +197,15 @@ def settings(net):
 def main():
     with Network() as net:
         found(net)
-        for test in (settings, log_and_health, unread_log, moves, owners):
+        for test in (
+            settings,
+            log_and_health,
+            unread_log,
+            moves,
+            pending_change,
+            busy_port,
+            owners,
+        ):
             test(net)
     print("test operators ... ok")
 

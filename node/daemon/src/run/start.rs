@@ -70,7 +70,10 @@ pub async fn start(
     );
     // Report a busy port before a store is created. The port then stays closed while the store
     // opens, so that clients go on to their next endpoints instead of waiting here.
-    drop(server::bind(addresses.rpc)?);
+    drop(
+        server::bind(addresses.rpc)
+            .context("cannot serve JSON-RPC; --rpc gives another address")?,
+    );
 
     let ReplicaFiles {
         genesis,

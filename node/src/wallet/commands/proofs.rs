@@ -145,7 +145,9 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES.max(MAX_HISTORY_RECEIPT_BYTES))?;
     let network = trusted_network(flags)?;
     let exchanged = restarted::exchange(&bytes, &network, flags)?;
-    let mut report = verify_on(&network, exchanged.as_ref().unwrap_or(&bytes))?;
+    let receipt = exchanged.as_ref().unwrap_or(&bytes);
+    let mut report = verify_on(&network, receipt)
+        .map_err(|failure| restarted::advise(failure, receipt, &network))?;
     if exchanged.is_some() {
         report.human += "\nthe receipt is from before a restart, and a node has proven it anew \
                          under the genesis above";

@@ -12,7 +12,7 @@ use smt_base::output::{Exit, Failure};
 use smt_client::Network;
 use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::registry::registry_of;
-use smt_types::{Canonical as _, Receipt, ShardAddress};
+use smt_types::{Canonical as _, NetworkId, Receipt, ShardAddress};
 
 /// Returns a receipt that `network` can verify in place of `bytes`, or `None` if they need no
 /// exchange.
@@ -21,7 +21,10 @@ pub(super) fn exchange(
     network: &Network,
     flags: &VerifyReceipt,
 ) -> Result<Option<Vec<u8>>, Failure> {
-    let Some((record, shard)) = signed_by_ancestor(bytes, network) else { return Ok(None) };
+    let is_of_ancestor = |claim: &Claim| network.genesis().ancestor(claim.network).is_some();
+    let Some(Claim { record, shard, .. }) = Claim::of(bytes).filter(is_of_ancestor) else {
+        return Ok(None);
+    };
     let (remote, genesis) = (flags.choice.remote(flags.rpc.clone())?, network.genesis());
     let recorded = |id: smt_types::Digest, at: smt_types::Address| {
         let address = at.to_bech32(genesis.hrp()).into();
@@ -67,15 +70,37 @@ pub(super) fn exchange(
     }
 }
 
-/// Returns the unverified record and shard of a receipt that an ancestor's committee has signed.
-fn signed_by_ancestor(bytes: &[u8], network: &Network) -> Option<(Record, ShardAddress)> {
-    let (number, record, shard) = if HistoryReceipt::is_one(bytes) {
-        let read = HistoryReceipt::from_bytes(bytes, bytes.len()).ok();
-        let HistoryReceipt { header, record, .. } = read.filter(|it| !it.signatures.is_empty())?;
-        (header.network, record, header.shard)
-    } else {
+/// Adds advice to the `failure` of a receipt that names another network, which may be the one that
+/// continues `network`.
+pub(super) fn advise(mut failure: Failure, bytes: &[u8], network: &Network) -> Failure {
+    let ours = network.genesis().network;
+    if let Some(theirs) = Claim::of(bytes).map(|claim| claim.network).filter(|it| *it != ours) {
+        failure.message += &format!(
+            ". It names network {theirs}, but this genesis is of network {ours}. If that has been \
+             restarted, get the new genesis hash from its operators"
+        );
+    }
+    failure
+}
+
+/// What a signed receipt says, before anything is verified.
+struct Claim {
+    network: NetworkId,
+    shard: ShardAddress,
+    record: Record,
+}
+
+impl Claim {
+    /// Returns `None` unless `bytes` are a receipt with a committee's signatures.
+    fn of(bytes: &[u8]) -> Option<Claim> {
+        if HistoryReceipt::is_one(bytes) {
+            let read = HistoryReceipt::from_bytes(bytes, bytes.len()).ok();
+            let HistoryReceipt { header, record, .. } =
+                read.filter(|it| !it.signatures.is_empty())?;
+            return Some(Claim { network: header.network, shard: header.shard, record });
+        }
         let Receipt { header, payment, .. } = Receipt::from_bytes(bytes, bytes.len()).ok()?;
-        (header.network, Record::Payment(payment), header.shard)
-    };
-    network.genesis().ancestor(number).map(|_| (record, shard))
+        let record = Record::Payment(payment);
+        Some(Claim { network: header.network, shard: header.shard, record })
+    }
 }
