@@ -137,7 +137,11 @@ impl<'de> Deserialize<'de> for Hex32 {
             let mut bytes = [0u8; 32];
             let decoded = hex::decode_to_slice(text, &mut bytes).map(|()| Hex32(bytes));
             decoded.map_err(|_| {
-                format!("expected 64 hex characters, got {} characters", text.chars().count())
+                let found = match text.parse::<RequestId>() {
+                    Ok(_) => "a request id. smt_getRequests finds its payment".into(),
+                    Err(_) => format!("{} characters", text.chars().count()),
+                };
+                format!("expected 64 hex characters, got {found}")
             })
         }))
     }
@@ -255,4 +259,17 @@ text! {
     /// The name of a shard: its trits joined by dots (`0.2`), or `root` if the network has only one
     /// shard.
     ShardWord, "shard word", "0"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_id_in_place_of_a_hash_is_named() {
+        let error = |text: &str| serde_json::from_value::<Hex32>(text.into()).unwrap_err();
+        let id = crate::example::REQUEST_ID.to_string();
+        assert!(error(&id).to_string().contains("smt_getRequests"));
+        assert!(error("abc").to_string().ends_with("got 3 characters"));
+    }
 }

@@ -84,7 +84,8 @@ impl Choice {
             (None, Some((_, named))) => named.genesis_hash,
             (None, None) => {
                 return Err(missing(
-                    "no network is chosen (--network NAME), or it is a development network",
+                    "the wallet keeps no genesis for the network `local`, and no other is chosen \
+                     with --network NAME",
                 ));
             }
         };

@@ -2,7 +2,7 @@
 
 use crate::support::net::PROGRAM;
 use crate::support::paynode::{CallError, Fault, PayNode, payer};
-use crate::support::serve::{serve, serve_with};
+use crate::support::serve::{reply, serve, serve_with};
 use serde_json::{Value, json};
 use smt_api::schema::NodeInfo;
 use smt_api::{ErrorKind, RpcError};
@@ -91,6 +91,21 @@ fn local_is_never_a_joined_network() {
     let urls = [&joined, DOWN, &own].map(|url| url.parse().unwrap());
     assert_eq!(smt_wallet::remote::local(&urls).unwrap().as_str(), own);
     assert!(smt_wallet::remote::local(&urls[..1]).unwrap_err().to_string().contains("--network"));
+}
+
+#[test]
+fn local_is_the_newest_network_at_its_first_endpoint() {
+    let endpoint = |number, uptime_ms: &'static str| {
+        let node = PayNode::new(number, 0);
+        let url = serve_with(move |request| {
+            let mut reply = reply(&node, request)?;
+            reply["result"]["uptime_ms"] = json!(uptime_ms);
+            Some(reply)
+        });
+        url.parse().unwrap()
+    };
+    let urls = [endpoint(8, "3000"), endpoint(7, "2000"), endpoint(7, "1000")];
+    assert_eq!(smt_wallet::remote::local(&urls).unwrap().as_str(), urls[1].as_str());
 }
 
 #[test]

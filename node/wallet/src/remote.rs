@@ -319,21 +319,25 @@ fn refused(error: &dyn std::error::Error) -> Failure {
     Failure::new(Exit::Failed, "proof_refused", error)
 }
 
-/// Resolves the network name `local`. Among the nodes at `urls` that belong to a development
-/// network, it returns the one that started last. Nodes of other kinds of network are skipped, even
-/// if they use the same ports. The user must choose such a network explicitly, by its name or its
-/// URL.
+/// Resolves the network name `local`: the development network of the node at `urls` that started
+/// last. Returns the first URL that serves this network, so that a follower does not hide the
+/// endpoint of `smt-node dev`, which has the faucet.
+///
+/// Nodes of other kinds of network are skipped, even if they use the same ports. The user must
+/// choose such a network explicitly, by its name or its URL.
 ///
 /// # Errors
 /// `unreachable` if there is none.
 pub fn local(urls: &[EndpointUrl]) -> smt_client::Result<EndpointUrl> {
-    let uptime = |url: &EndpointUrl| {
-        let info = Remote::new(Some(url.clone())).node_info().ok()?;
-        (info.kind == NetworkKind::Development).then_some(info.uptime_ms)
-    };
-    let last_started =
-        urls.iter().filter_map(|url| Some((uptime(url)?, url))).min_by_key(|(uptime, _)| *uptime);
-    last_started.map(|(_, url)| url.clone()).ok_or_else(|| {
+    let nodes: Vec<_> = urls
+        .iter()
+        .filter_map(|url| Some((url, Remote::new(Some(url.clone())).node_info().ok()?)))
+        .filter(|(_, info)| info.kind == NetworkKind::Development)
+        .collect();
+    let last_started = nodes.iter().map(|(_, info)| info).min_by_key(|info| info.uptime_ms);
+    let first = last_started
+        .and_then(|last| nodes.iter().find(|(_, info)| info.genesis_hash == last.genesis_hash));
+    first.map(|&(url, _)| url.clone()).ok_or_else(|| {
         let text = format!(
             "no development network answers at {}; start one with `smt-node dev`, or choose \
              another with --network NAME or --rpc URL",

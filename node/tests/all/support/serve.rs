@@ -68,7 +68,8 @@ fn answer(stream: impl Read + Write, reply: impl Fn(&Value) -> Option<Value>) ->
     }
 }
 
-fn reply(node: &PayNode, request: &Value) -> Option<Value> {
+/// Returns what `node` answers to `request`, or `None` if the reply is lost.
+pub fn reply(node: &PayNode, request: &Value) -> Option<Value> {
     match node.call(request["method"].as_str().unwrap(), &request["params"]) {
         Ok(result) => Some(json!({ "jsonrpc": "2.0", "result": result })),
         Err(CallError::Rpc(error)) => Some(json!({ "jsonrpc": "2.0", "error": error })),
