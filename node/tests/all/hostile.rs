@@ -421,20 +421,20 @@ fn pay_beside_a_liar(times: Times) {
     let attacker = runtime.block_on(Attacker::start(&home, nodes[LIAR], &victims));
 
     // Longer than the replicas take to ask each other how far they are.
-    let (lies, stop, mut paid) = (AtomicBool::new(false), AtomicBool::new(false), [0u64; 2]);
+    let (lies, attacker, mut paid) = (&AtomicBool::new(false), &attacker, [0u64; 2]);
     std::thread::scope(|scope| {
-        scope.spawn(|| {
-            for round in 0.. {
-                if stop.load(Ordering::Relaxed) {
-                    return;
-                }
+        // The liar stops when `_running` is dropped, so a failure below does not wait for it.
+        let (_running, stop) = mpsc::channel::<()>();
+        scope.spawn(move || {
+            let pause = Duration::from_millis(20);
+            let goes_on = |_: &_| stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout);
+            for round in (0..).take_while(goes_on) {
                 if lies.load(Ordering::Relaxed) {
                     attacker
                         .extremes(round)
                         .iter()
                         .for_each(|message| attacker.send(&message.to_bytes()));
                 }
-                std::thread::sleep(Duration::from_millis(20));
             }
         });
         let mut seqs = [0; 4];
@@ -447,10 +447,13 @@ fn pay_beside_a_liar(times: Times) {
                 for (payer, seq) in seqs.iter_mut().enumerate() {
                     let (net, endpoint) = (&net, &endpoints[payer]);
                     payers.spawn(move || {
-                        let [from, to] =
+                        // Two people pay in turn, so that their money lasts on any machine.
+                        let [one, other] =
                             [payer, payer + 4].map(|n| net.person(ShardAddress::ROOT, n));
                         while Instant::now() < until {
-                            endpoint.pay(&net.sign(from, *seq, to, 1), WaitFor::Final);
+                            let (from, to) =
+                                if *seq % 2 == 0 { (one, other) } else { (other, one) };
+                            endpoint.pay(&net.sign(from, *seq / 2, to, 1), WaitFor::Final);
                             *seq += 1;
                         }
                     });
@@ -468,7 +471,6 @@ fn pay_beside_a_liar(times: Times) {
                 );
             }
         }
-        stop.store(true, Ordering::Relaxed);
     });
     println!("payments beside a silent member and beside one that lies: {paid:?}");
     assert!(times == Times::Unbounded || paid[1] > paid[0] / 2, "{paid:?}");
