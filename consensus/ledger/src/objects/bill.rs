@@ -8,8 +8,9 @@
 const CACHED_BYTES: usize = 512 << 10;
 
 /// The surcharge for a call whose memory exceeds `CACHED_BYTES`. The fuel of its instructions is
-/// charged to the shard's budget this many additional times.
-const UNCACHED_SURCHARGE: u64 = 2;
+/// charged to the shard's budget this many additional times, so that it counts five times in all.
+/// The budget allows 5 ns per unit of fuel, a fifth of what such a call can take.
+const UNCACHED_SURCHARGE: u64 = 4;
 
 /// A kind of work, other than instructions, that costs fuel.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

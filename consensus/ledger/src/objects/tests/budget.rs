@@ -91,12 +91,12 @@ fn no_call_takes_half_a_second_of_a_public_shard() {
 }
 
 #[test]
-fn instructions_count_three_times_in_a_memory_beyond_the_cache() {
+fn instructions_count_five_times_in_a_memory_beyond_the_cache() {
     let taken = [8, 9].map(|pages| {
         let (mut world, object) = started(&Source { pages, ..smt_attacks::plain_loop() });
         let before = world.live.budget().total.fuel;
         world.items(vec![Item::Due { object, call: 1 }]);
         (world.live.budget().total.fuel - before + MAX_FUEL / 2) / MAX_FUEL
     });
-    assert_eq!(taken, [1, 3]);
+    assert_eq!(taken, [1, 5]);
 }
