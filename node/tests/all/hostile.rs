@@ -3,236 +3,33 @@
 //!
 //! `gossip/src` has the tests for unknown peers and invalid framing.
 
+mod attacker;
+mod proofs;
+
 use crate::network_watches::{answer, getter, notification};
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
-use crate::support::net::{
-    Caller, Endpoint, LONG, Net, Person, Process, Rng, cbor, eventually, node, seed, smt, turn,
-};
-use crate::support::prover::{Prover, Reader, wait_proven};
+use crate::support::net::{Caller, Endpoint, LONG, Net, Person, Rng, cbor, eventually, seed, turn};
 use crate::support::socket::Socket;
 use crate::support::times::Times;
+use attacker::Attacker;
 use serde_json::{Value, json};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
-    GetAccount, GetEvidence, GetOperations, GetReceipt, GetSnapshot, GetTransaction, MethodDef as _,
+    GetAccount, GetOperations, GetReceipt, GetSnapshot, GetTransaction, MethodDef as _,
 };
-use smt_api::schema::{Empty, HeaderSignature, Readiness, Snapshot, SnapshotQuery, WaitFor};
-use smt_api::wire::{Decimal, Hex32, HexBytes};
+use smt_api::schema::{Readiness, SnapshotQuery, WaitFor};
+use smt_api::wire::Decimal;
 use smt_daemon::prove::source::{at_epoch, header};
-use smt_daemon::run::replica_files::read_genesis;
-use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::{load_account, network_of};
-use smt_gossip::{
-    Bytes, MESSAGE_BYTES_MAX, PeerAddr, PeerId, SwarmConfig, SwarmEvent, SwarmHandle,
-    keypair_from_seed, spawn,
-};
+use smt_genesis::load_account;
+use smt_gossip::{MESSAGE_BYTES_MAX, PeerAddr};
 use smt_hierarchy as hierarchy;
-use smt_proofs::Source as _;
 use smt_replica::peers::forwarded;
-use smt_replica::peers::{Authenticator, PeerBook, tag};
-use smt_replica::sync;
-use smt_types::batch::BatchHeader;
-use smt_types::cut::{CutVote, Phase, ViewChange};
-use smt_types::evidence::SignedHeader;
 use smt_types::header::CertifiedHeader;
-use smt_types::message::{Ask, Message, NodeId};
-use smt_types::vote::Applied;
-use smt_types::{
-    Amount, Batch, BatchNumber, Bitmap, Bounded, Canonical, Committee, DenseTime, Digest, Epoch,
-    Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature, SignedPayment, Signer as _,
-    SnapshotHeader, View,
-};
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use smt_types::message::{Ask, Message};
+use smt_types::{Amount, Canonical, Digest, Epoch, ShardAddress};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-
-/// A replica's place at the table without a replica behind it.
-struct Attacker {
-    me: NodeId,
-    secrets: ReplicaSecrets,
-    network: NetworkId,
-    committee: Arc<Committee>,
-    swarm: SwarmHandle,
-    victims: Vec<PeerId>,
-    /// Its answer to the next request for a header.
-    header_lie: Arc<Mutex<Option<Value>>>,
-    /// Its replies to all calls of these methods.
-    lies: Arc<Mutex<BTreeMap<&'static str, Value>>>,
-    /// The error with which it answers the next call of this method.
-    error_lie: Arc<Mutex<Option<(&'static str, RpcError)>>>,
-    /// Once this is set, it leaves all calls unanswered, and counts those that ask for a header.
-    ignored: Arc<Mutex<Option<usize>>>,
-}
-
-impl Attacker {
-    async fn start(home: &Home, me: NodeId, victims: &[PeerAddr]) -> Attacker {
-        let (network, genesis_hash) =
-            network_of(&read_genesis(&home.path("net/genesis.bin")).unwrap()).unwrap();
-        let secrets = ReplicaSecrets::development(SEED, me);
-        let keypair = keypair_from_seed(&mut secrets.identity_seed()).unwrap();
-        let (id, committee) = (network.id, network.committee(me.shard).unwrap().clone());
-        let network = Arc::new(network);
-        let door = Authenticator::new(
-            me,
-            Box::new(secrets.clone()),
-            genesis_hash,
-            network,
-            Arc::new(PeerBook::default()),
-        );
-        let config = SwarmConfig::loopback(keypair, tag(id, genesis_hash), Arc::new(door), &[]);
-        let (swarm, mut events) = spawn(config).await.unwrap();
-        victims.iter().for_each(|victim| swarm.add_peer(victim.clone()));
-        let mut met = 0;
-        while met < victims.len() {
-            met += usize::from(matches!(events.recv().await, Some(SwarmEvent::Connected(_))));
-        }
-        let header_lie = Arc::new(Mutex::new(None::<Value>));
-        let next_lie = header_lie.clone();
-        let lies = Arc::new(Mutex::new(BTreeMap::<&'static str, Value>::new()));
-        let error_lie = Arc::new(Mutex::new(None::<(&'static str, RpcError)>));
-        let next_error = error_lie.clone();
-        let ignored = Arc::new(Mutex::new(None::<usize>));
-        let (standing_lies, counter, mut held) = (lies.clone(), ignored.clone(), None);
-        // It hears everything. Asked how far it is, it says that it is far ahead, and shows
-        // nothing.
-        tokio::spawn(async move {
-            while let Some(event) = events.recv().await {
-                if let SwarmEvent::Request { reply, body, .. } = event {
-                    if let Some(calls) = forwarded::decode_request(&body) {
-                        if let Some(count) = counter.lock().unwrap().as_mut() {
-                            *count += calls
-                                .iter()
-                                .filter(|call| call.method == GetSnapshot::NAME)
-                                .count();
-                            // Hold the newest request open, as a replica without answers does.
-                            if let Some(older) = Option::replace(&mut held, reply) {
-                                older.send(Vec::<forwarded::Answer>::new().to_bytes().into()).ok();
-                            }
-                            continue;
-                        }
-                        let answer = |call: &forwarded::Call| {
-                            let lie = next_lie
-                                .lock()
-                                .unwrap()
-                                .take_if(|_| call.method == GetSnapshot::NAME);
-                            let error = next_error
-                                .lock()
-                                .unwrap()
-                                .take_if(|(method, _)| call.method == *method);
-                            let lie = lie.or(error.map(|(_, error)| json!({ "Err": error })));
-                            let standing =
-                                standing_lies.lock().unwrap().get(call.method.as_str()).cloned();
-                            let lie = lie.or(standing.map(|reply| json!({ "Ok": reply })));
-                            let outcome = lie.unwrap_or(json!("nonsense")).to_string().into_bytes();
-                            forwarded::Answer {
-                                id: call.id,
-                                outcome,
-                                is_behind: false,
-                                spent_us: 0,
-                            }
-                        };
-                        reply
-                            .send(calls.iter().map(answer).collect::<Vec<_>>().to_bytes().into())
-                            .ok();
-                        continue;
-                    }
-                    let far = Epoch(1 << 40);
-                    let lie = sync::Answer::Standing(sync::Standing {
-                        decided: far,
-                        oldest: Epoch(0),
-                        held: Some(far),
-                    });
-                    reply.send(Bytes::from(lie.to_bytes())).ok();
-                }
-            }
-        });
-        let victims = victims.iter().map(|victim| victim.peer).collect();
-        Attacker {
-            me,
-            secrets,
-            network: id,
-            committee,
-            swarm,
-            victims,
-            header_lie,
-            lies,
-            error_lie,
-            ignored,
-        }
-    }
-
-    fn send(&self, body: &[u8]) {
-        for victim in &self.victims {
-            self.swarm.send(*victim, Bytes::copy_from_slice(body)).unwrap();
-        }
-    }
-
-    /// A batch as this replica might make it.
-    fn batch(&self, number: u64, payment: SignedPayment) -> Batch {
-        let time_us = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_micros() as u64;
-        let header = BatchHeader {
-            network: self.network,
-            shard: self.me.shard,
-            committee: self.committee.digest(),
-            gateway: self.me.replica,
-            number: BatchNumber(number),
-            root: smt_types::batch::root(&[payment.leaf()]),
-            count: 1,
-            lamport: Lamport(1),
-            dense: DenseTime {
-                time_us,
-                shard: self.me.shard.index(),
-                replica: self.me.replica.0,
-                counter: 0,
-            },
-        };
-        let signature = self.secrets.sign(&header.digest());
-        Batch { header, signature, payments: Bounded::new(vec![payment]).unwrap() }
-    }
-
-    /// Signed records with the worst value that one of their fields can have.
-    fn extremes(&self, round: u64) -> Vec<Message> {
-        let (committee, replica, signature) =
-            (self.committee.digest(), self.me.replica, Signature([0; 64]));
-        let far = Epoch(1 << 40);
-        let mut vote = CutVote {
-            committee,
-            epoch: far,
-            view: View(0),
-            phase: Phase::Commit,
-            value: committee,
-            replica,
-            signature,
-        };
-        vote.signature = self.secrets.sign(&vote.digest());
-        let mut change = ViewChange {
-            committee,
-            epoch: far,
-            view: View(u32::MAX),
-            prepared: None,
-            replica,
-            signature,
-        };
-        change.signature = self.secrets.sign(&change.digest());
-        let bits = Bitmap::from_fn(1, |_| true);
-        let mut applied = Applied {
-            committee,
-            header: Digest([round as u8; 32]),
-            replica,
-            bits,
-            open_epoch: far,
-            signature,
-        };
-        applied.signature = self.secrets.sign(&applied.digest());
-        vec![
-            Message::CutVote(Box::new(vote)),
-            Message::ViewChange(Box::new(change), None),
-            Message::Applied(Box::new(applied)),
-        ]
-    }
-}
+use std::time::{Duration, Instant};
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
@@ -503,9 +300,11 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
     let victims: Vec<PeerAddr> =
         honest.running.values().map(|running| running.peer.parse().unwrap()).collect();
     let attacker = runtime.block_on(Attacker::start(&home, nodes[2], &victims));
-    let stop = AtomicBool::new(false);
     std::thread::scope(|scope| {
+        // The attacker stops when `_running` is dropped, so a failure below does not wait for it.
+        let (_running, stop) = mpsc::channel::<()>();
         scope.spawn(|| {
+            let (stop, pause) = (stop, Duration::from_millis(5));
             // Two batches under one number, each told to everybody: this alone convicts.
             for payee in [&carol, &bob] {
                 let batch = attacker.batch(0, net.sign(&dave, 0, payee, 1));
@@ -513,7 +312,7 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
             }
             let large = vec![0xa5; MESSAGE_BYTES_MAX];
             let mut round = 0u64;
-            while !stop.load(Ordering::Relaxed) {
+            while stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
                 round += 1;
                 // No message at all, cut short, altered, of another length than it says.
                 let mut noise: Vec<u8> = (0..rng.below(5_000)).map(|_| rng.next() as u8).collect();
@@ -538,7 +337,6 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
                 if round.is_multiple_of(8) {
                     attacker.send(&large);
                 }
-                std::thread::sleep(Duration::from_millis(5));
             }
         });
         for seq in 0..12 {
@@ -548,7 +346,6 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
         for running in honest.running.values() {
             running.process.wait_error("sent invalid messages");
         }
-        stop.store(true, Ordering::Relaxed);
     });
     for endpoint in &endpoints {
         endpoint.expect_account(&alice, BALANCE - 12, 12);
@@ -591,239 +388,4 @@ fn a_gateway_that_batches_a_false_signature_is_named() {
         let named = endpoint.accused().map_err(|error| error.to_string())?;
         if named == [2] { Ok(()) } else { Err(format!("named: {named:?}")) }
     });
-}
-
-/// A member of four that signs two histories for its committee, and serves a forged header to
-/// provers.
-struct Liar {
-    attacker: Attacker,
-    /// An honest member of its shard, from which it learns the epoch.
-    peer: Endpoint,
-    /// A true header of its shard, which it alters.
-    template: Snapshot,
-    /// How often it has prepared a forged header, which it does again after each request.
-    forgeries: AtomicUsize,
-}
-
-impl Liar {
-    /// Connects to its committee and to the prover's endpoint, `asker`.
-    async fn start(
-        home: &Home,
-        network: &Network,
-        me: NodeId,
-        asker: NodeId,
-        template: Snapshot,
-    ) -> Liar {
-        let mut peers: Vec<NodeId> =
-            network.running.keys().copied().filter(|peer| peer.shard == me.shard).collect();
-        peers.extend((asker.shard != me.shard).then_some(asker));
-        let addresses: Vec<PeerAddr> =
-            peers.iter().map(|peer| network.running[peer].peer.parse().unwrap()).collect();
-        let mut attacker = Attacker::start(home, me, &addresses).await;
-        // Its votes are for its committee alone.
-        attacker.victims.truncate(3);
-        let peer = Endpoint::new(peers[0], network.running[&peers[0]].rpc.clone());
-        Liar { attacker, peer, template, forgeries: AtomicUsize::new(0) }
-    }
-
-    fn richer_header(&self, epoch: Epoch, gain: u8) -> SnapshotHeader {
-        let header = SnapshotHeader::from_bytes(&self.template.header.0, usize::MAX).unwrap();
-        SnapshotHeader { epoch, supply: Amount(header.supply.0 + u64::from(gain)), ..header }
-    }
-
-    /// Signs two headers of this epoch, and votes for two cuts in both phases. All these signatures
-    /// are valid.
-    fn sign_twice(&self, epoch: Epoch) {
-        let Attacker { me, secrets, committee, .. } = &self.attacker;
-        for variant in [1, 2] {
-            let header = self.richer_header(epoch, variant);
-            let signed = SignedHeader { signature: header.sign(me.replica, secrets), header };
-            self.attacker.send(&Message::HeaderSignature(Box::new(signed)).to_bytes());
-            for phase in [Phase::Prepare, Phase::Commit] {
-                let mut vote = CutVote {
-                    committee: committee.digest(),
-                    epoch,
-                    view: View(0),
-                    phase,
-                    value: Digest([variant; 32]),
-                    replica: me.replica,
-                    signature: Signature([0; 64]),
-                };
-                vote.signature = secrets.sign(&vote.digest());
-                self.attacker.send(&Message::CutVote(Box::new(vote)).to_bytes());
-            }
-        }
-    }
-
-    /// A header that is later than any true one, and that it has signed in the names of a whole
-    /// quorum.
-    fn forged_snapshot(&self) -> Snapshot {
-        let header = self.richer_header(Epoch(1 << 20), 1);
-        let signature = |replica| {
-            let signed = header.sign(ReplicaIndex(replica), &self.attacker.secrets);
-            HeaderSignature {
-                replica,
-                ed25519: HexBytes(signed.ed25519.0.to_vec()),
-                jub: HexBytes(signed.jub.0.to_vec()),
-            }
-        };
-        Snapshot {
-            epoch: Decimal(header.epoch.0),
-            digest: Hex32(header.digest().0),
-            header: HexBytes(header.to_bytes()),
-            signatures: (0..3).map(signature).collect(),
-            ..self.template.clone()
-        }
-    }
-
-    /// Lies in every epoch, until the sender of `stop` is dropped.
-    fn lie(&self, stop: &mpsc::Receiver<()>) {
-        let (forged, mut signed) = (json!({ "Ok": self.forged_snapshot() }), Epoch(0));
-        while stop.recv_timeout(Duration::from_millis(200)) == Err(RecvTimeoutError::Timeout) {
-            // Counted under the lock, so that a test that sees the forgery also sees its count.
-            self.attacker.header_lie.lock().unwrap().get_or_insert_with(|| {
-                self.forgeries.fetch_add(1, Ordering::Relaxed);
-                forged.clone()
-            });
-            if let Ok(info) = self.peer.info()
-                && info.epoch.0 >= signed.0
-            {
-                signed = Epoch(info.epoch.0 + 1);
-                self.sign_twice(signed);
-            }
-        }
-    }
-
-    /// Waits until each honest member of its shard has evidence of both its lies, and checks that
-    /// nobody else is accused.
-    fn wait_convicted(&self, net: &Net) {
-        let me = self.attacker.me;
-        for endpoint in net.of(me.shard) {
-            eventually(&format!("{} convicts {me}", endpoint.node), LONG, || {
-                let records = endpoint.client.call::<GetEvidence>(&Empty {})?.records;
-                assert!(records.iter().all(|record| record.replica == me.replica.0), "{records:?}");
-                for kind in ["two_headers", "two_cut_votes"] {
-                    anyhow::ensure!(
-                        records.iter().any(|record| record.kind == kind),
-                        "it has no evidence of {kind}"
-                    );
-                }
-                anyhow::Ok(())
-            });
-        }
-    }
-}
-
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn three_shards_of_four_with_a_liar_in_each_are_proven() {
-    prove_among_liars(|prover, _| drop(prover.prove_until(0, 0)));
-}
-
-/// The same with `smt-node prove` and the compiled circuit, instead of a proof from the secrets of
-/// the development key.
-#[test]
-#[ignore = "needs compiled circuits: scripts/test byzantine"]
-fn real_prover_proves_three_shards_of_four_with_a_liar_in_each() {
-    let circuits = std::env::var("SMT_CIRCUITS").expect("SMT_CIRCUITS names the compiled circuits");
-    prove_among_liars(|_, url| {
-        let mut prover =
-            Process::spawn(smt(&["prove", "--count", "1", "--rpc", url, "--circuits", &circuits]));
-        let ended = prover.wait(10 * LONG);
-        assert!(ended.is_ok_and(|status| status.success()), "{}", prover.errors());
-    });
-}
-
-/// Pays from each shard to the next while a member of each lies. Then `prove` makes one proof
-/// through the endpoint at this URL, and a light client has to find the new balances under it.
-fn prove_among_liars(prove: impl FnOnce(&Prover, &str)) {
-    let _turn = turn();
-    let home = Home::made("3", 4, SEED, 1_000, "");
-    let shards: Vec<ShardAddress> = ShardAddress::all(1).collect();
-    // A node first asks the replica of its own index, so the prover's endpoint meets the liars of
-    // both other shards.
-    let asker = node(shards[0], 0);
-    let seats = [node(shards[0], 3), node(shards[1], 0), node(shards[2], 0)];
-    let network = Network::among(
-        &home,
-        |seat| !seats.contains(seat),
-        |_, command| {
-            // Otherwise each replica would start a prover.
-            command.env_remove("SMT_CIRCUITS");
-        },
-    );
-    let net = network.net();
-    let runtime = tokio::runtime::Runtime::new().unwrap();
-    let liars = seats.map(|me| {
-        let honest = net.of(me.shard).next().unwrap();
-        let template = eventually("a first header", LONG, || honest.snapshot(me.shard, Some(1)));
-        runtime.block_on(Liar::start(&home, &network, me, asker, template))
-    });
-    std::thread::scope(|scope| {
-        // A failed assertion drops these too, so the liars end.
-        let _stops = liars.each_ref().map(|liar| {
-            let (stop, stopped) = mpsc::channel();
-            scope.spawn(move || liar.lie(&stopped));
-            stop
-        });
-        liars.iter().for_each(|liar| liar.wait_convicted(&net));
-
-        let payees = [1, 2, 0].map(|index| net.person(shards[index], 1));
-        for (liar, payee) in liars.iter().zip(payees) {
-            let signed = net.sign(net.person(liar.peer.node.shard, 0), 0, payee, 5);
-            net.check_final(&signed, &liar.peer.pay(&signed, WaitFor::Final));
-        }
-        for payee in payees {
-            net.of(payee.shard).for_each(|endpoint| endpoint.expect_account(payee, BALANCE + 5, 0));
-        }
-
-        let prover = Prover::at(net.at(asker));
-        for liar in &liars {
-            let (shard, credited) =
-                (liar.peer.node.shard, Epoch(liar.peer.info().unwrap().epoch.0 + 1));
-            eventually("a round after the credits", LONG, || {
-                let newest = prover.source.header(shard, prover.source.round()?)?;
-                anyhow::ensure!(
-                    newest.is_some_and(|newest| newest.header.epoch >= credited),
-                    "shard {shard} is behind"
-                );
-                anyhow::Ok(())
-            });
-            // A prover that may rest asks this too, and the liar answers with nonsense.
-            prover.source.parts(shard, credited).unwrap();
-        }
-        // The prover's endpoint has the headers of its own shard, so it asks only the other two
-        // liars.
-        let has_forgery = |liar: &Liar| liar.attacker.header_lie.lock().unwrap().is_some();
-        eventually("the liars wait for the prover", LONG, || {
-            liars.iter().all(has_forgery).then_some(()).ok_or("not yet")
-        });
-        let before = liars.each_ref().map(|liar| liar.forgeries.load(Ordering::Relaxed));
-        prove(&prover, net.at(asker).client.url());
-        for (liar, before) in liars.iter().zip(before).skip(1) {
-            eventually(
-                &format!("{} has served the prover a forgery", liar.attacker.me),
-                LONG,
-                || {
-                    (liar.forgeries.load(Ordering::Relaxed) > before)
-                        .then_some(())
-                        .ok_or("it was not asked")
-                },
-            );
-        }
-
-        let proof = prover.source.proof(ShardAddress::ROOT, 0).unwrap().unwrap();
-        wait_proven(&net.endpoints, proof.headers());
-        let reader = Reader::new(&prover);
-        for payee in payees {
-            let file = format!("account-{}", payee.shard);
-            reader.fetch(
-                net.of(payee.shard).next().unwrap(),
-                &format!("--account {} --out {file}", payee.text()),
-            );
-            let shown = reader.check(&format!("verify {file}")).unwrap();
-            assert_eq!(shown["account"]["balance"], (BALANCE + 5).to_string());
-        }
-    });
-    net.check_same_history(1);
 }
