@@ -58,7 +58,7 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
     Process::spawn(join(&home, DOWN, &hash, "")).refused(&["cannot fetch the genesis", DOWN]);
     assert!(!home.path("stranger").exists(), "a refusal makes nothing");
 
-    let (follower, line) = joined(join(&home, url, &hash, &format!("--faucet-url {url}")));
+    let (follower, line) = joined(join(&home, url, &hash, ""));
     let names =
         std::fs::read_to_string(home.path("stranger/.local/share/smt/wallet/networks.json"))
             .unwrap();
@@ -75,8 +75,10 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
         "seat request --genesis {state}/genesis.bin --seat root-2 --out new.key"
     ));
     output(request.current_dir(&home.dir)).unwrap();
-    let (candidate, _) =
-        joined(join(&home, url, &hash, &format!("--keys new.key --listen {HERE}")));
+    let flags = format!("--keys new.key --listen {HERE} --faucet-url {DOWN}");
+    let (candidate, line) = joined(join(&home, url, &hash, &flags));
+    let referral = ask(&line, "192.0.2.1", &json!({ "address": payee }));
+    assert!(referral["error"]["message"].as_str().unwrap().contains(DOWN), "{referral}");
     drop(candidate);
     let mut without_keys = Process::spawn(join(&home, url, &hash, ""));
     without_keys.wait_error("another network, shard or seat");

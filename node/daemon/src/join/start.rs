@@ -19,7 +19,7 @@ use smt_replica::start;
 use smt_store::Store;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::message::NodeId;
-use smt_types::{Digest, ShardAddress};
+use smt_types::{Digest, NetworkKind, ShardAddress};
 use smt_wallet::defaults::wallet_dir;
 use smt_wallet::names::{self, NetworkName};
 use std::hash::{BuildHasher as _, RandomState};
@@ -99,6 +99,13 @@ impl Join {
         }
         if ["retain_bytes", "retain_epochs"].iter().all(|key| layered.origin(key) == "default") {
             settings.retain_bytes = RETAIN_BYTES;
+        }
+        // Each endpoint of `smt-node dev` has a faucet, so refer clients to the given one.
+        if verified.genesis.kind() == NetworkKind::Development
+            && settings.faucet_key.is_none()
+            && !self.url.has_credentials()
+        {
+            settings.faucet_url.get_or_insert_with(|| self.url.clone());
         }
         // Use a free port if the default one is busy. With an address book, leave the port unset,
         // because the book names it.
