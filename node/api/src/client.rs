@@ -7,8 +7,8 @@
 //! characters into them. Print them through [`smt_base::output`].
 
 use crate::error::{ErrorKind, RpcError};
-use crate::methods::{GetChallenge, GetGenesis, GetNodeInfo, MethodDef};
-use crate::schema::{Empty, GenesisQuery, GenesisReply};
+use crate::methods::{GetChallenge, GetGenesis, MethodDef};
+use crate::schema::{GenesisQuery, GenesisReply};
 use serde_json::{Value, json};
 use smt_base::output::one_line;
 use smt_client::EndpointUrl;
@@ -85,27 +85,6 @@ pub const DEFAULTS: [SocketAddr; 2] = [
     SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9100),
     SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9401),
 ];
-
-/// No endpoint was given, and none answers at the default ports.
-#[derive(Debug, thiserror::Error)]
-#[error(
-    "no node answers at http://{} or http://{}; set the node's URL with --rpc or SMT_RPC",
-    DEFAULTS[0],
-    DEFAULTS[1]
-)]
-pub struct NoNode;
-
-/// Tries the default ports of this machine, and returns a client of the node that was started last.
-///
-/// # Errors
-/// [`NoNode`].
-pub fn last_started() -> Result<Client, NoNode> {
-    let with_uptime =
-        |client: Client| Some((client.call::<GetNodeInfo>(&Empty {}).ok()?.uptime_ms, client));
-    let running =
-        DEFAULTS.into_iter().filter_map(|address| with_uptime(Client::new(address.into())));
-    running.min_by_key(|(uptime, _)| *uptime).map(|(_, client)| client).ok_or(NoNode)
-}
 
 /// A client of one endpoint. Clones are cheap and share connections.
 #[derive(Clone)]

@@ -138,7 +138,7 @@ impl<'de> Deserialize<'de> for Hex32 {
             let decoded = hex::decode_to_slice(text, &mut bytes).map(|()| Hex32(bytes));
             decoded.map_err(|_| {
                 let found = match text.parse::<RequestId>() {
-                    Ok(_) => "a request id. smt_getRequests finds its payment".into(),
+                    Ok(_) => "a request id. If you mean its payment, ask smt_getRequests".into(),
                     Err(_) => format!("{} characters", text.chars().count()),
                 };
                 format!("expected 64 hex characters, got {found}")

@@ -1,9 +1,10 @@
 //! `smt-node status`: a running node's health, progress, peers and seats, as text or JSON.
 
+use anyhow::Context as _;
 use clap::Args;
 use serde_json::json;
 use smt_api::admin::Admin;
-use smt_api::client::{Client, last_started};
+use smt_api::client::{Client, DEFAULTS};
 use smt_api::methods::GetSeats;
 use smt_api::methods::{GetCounters, GetGlobalCut, GetNodeInfo, GetPeers};
 use smt_api::schema::Seats;
@@ -44,6 +45,22 @@ impl Asked {
             (None, None) => last_started()?,
         })
     }
+}
+
+/// Returns a client of the node that was started last at a default port of this machine. The
+/// wallet's `local` chooses a network instead, and skips nodes that are not for development.
+fn last_started() -> anyhow::Result<Client> {
+    let with_uptime =
+        |client: Client| Some((client.call::<GetNodeInfo>(&Empty {}).ok()?.uptime_ms, client));
+    let running =
+        DEFAULTS.into_iter().filter_map(|address| with_uptime(Client::new(address.into())));
+    let [dev, run] = DEFAULTS;
+    running.min_by_key(|(uptime, _)| *uptime).map(|(_, client)| client).with_context(|| {
+        format!(
+            "no node answers at http://{dev} or http://{run}; set the node's URL with --rpc or \
+             SMT_RPC"
+        )
+    })
 }
 
 /// Show a node's health and progress, its peers, or its shard's seats.
