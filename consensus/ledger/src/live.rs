@@ -12,7 +12,7 @@
 use crate::account::Accounts;
 use crate::history::{Entry, Fate};
 use smt_consensus::ports::{ApplyError, Known, LiveAccount};
-use smt_consensus::table::Table;
+use smt_consensus::table::{Table, capacity_after_cut};
 use smt_types::{Address, Amount, PaymentId, Slot};
 use std::mem::take;
 
@@ -114,7 +114,10 @@ impl Live {
     ///
     /// Cost: a few look-ups for each payment that was in no cut.
     pub(crate) fn rebase(&mut self, cut: &Accounts, decided: &[Entry]) -> Vec<(Slot, PaymentId)> {
+        let [overlay_capacity, credited_capacity, ahead_capacity] =
+            [self.overlay.len(), self.credited.len(), self.ahead.len()].map(capacity_after_cut);
         self.overlay.clear();
+        self.overlay.shrink_to(overlay_capacity);
         let mut in_cut = Table::new();
         in_cut.reserve(decided.len());
         for entry in decided {
@@ -141,6 +144,8 @@ impl Live {
         // last.
         credited.append(&mut self.credited);
         ahead.append(&mut self.ahead);
+        credited.shrink_to(credited_capacity);
+        ahead.shrink_to(ahead_capacity);
         (self.credited, self.ahead) = (credited, ahead);
         displaced.sort_unstable();
         displaced

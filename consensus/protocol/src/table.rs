@@ -12,6 +12,14 @@ use std::hash::Hash;
 /// processor's cache when they are used.
 pub const PREFETCH_MAX: usize = 512;
 
+/// Returns the capacity to which a collection of payments shrinks at a cut, if it has `len` entries
+/// then. It would otherwise keep the memory of its largest burst forever. With room for twice as
+/// many, it need not grow again under a steady load.
+#[must_use]
+pub fn capacity_after_cut(len: usize) -> usize {
+    len.saturating_mul(2)
+}
+
 /// A hash map that is accessed by key only. It is seeded per process, so an attacker cannot choose
 /// colliding keys. Runs are still deterministic, because no result depends on the order of entries.
 #[derive(Clone, Debug)]
@@ -114,6 +122,11 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.reserve(more);
     }
 
+    /// Frees the memory that `capacity` entries, or the present ones, do not need.
+    pub fn shrink_to(&mut self, capacity: usize) {
+        self.0.shrink_to(capacity);
+    }
+
     /// Returns the number of entries.
     #[must_use]
     pub fn len(&self) -> usize {
@@ -130,5 +143,23 @@ impl<K: Eq + Hash, V> Table<K, V> {
     /// not depend on that order.
     pub fn for_each(&self, visit: impl FnMut(&V)) {
         self.0.values().for_each(visit);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_table_keeps_the_room_of_a_steady_load_but_not_of_a_burst() {
+        let mut table = Table::new();
+        let mut capacity_after = |load: usize| {
+            (0..load).for_each(|key| _ = table.insert(key, ()));
+            table.shrink_to(capacity_after_cut(table.len()));
+            table.clear();
+            table.0.capacity()
+        };
+        let [burst, steady, again] = [100_000, 100, 100].map(&mut capacity_after);
+        assert!(burst >= 100_000 && (100..500).contains(&steady) && again == steady);
     }
 }

@@ -13,6 +13,7 @@ use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use crate::stored::{self, StoredBatch};
+use crate::table::capacity_after_cut;
 use crate::verify::verified::BatchPayments;
 use smt_types::batch::Batch;
 use smt_types::vote::{Certificate, Vote};
@@ -65,6 +66,9 @@ impl Certify {
     /// moves locks to the store, and a step cannot read its own writes, so the replica could
     /// otherwise vote without seeing those locks.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, has_prepared: bool) {
+        // Shrink before evicting, while the table is at its fullest.
+        self.slots.shrink_to(capacity_after_cut(self.slots.len()));
+        self.mempool.shrink();
         // The batches that only await applied records are evicted too if they take too much room.
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
         let evictable =

@@ -10,7 +10,7 @@
 //! upper limit of that capacity.
 
 use crate::planted::{Bug, planted};
-use crate::table::Table;
+use crate::table::{Table, capacity_after_cut};
 use crate::timeouts::{RoundTrip, Wait};
 use smallvec::SmallVec;
 use smt_types::{Address, Amount, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot};
@@ -158,6 +158,13 @@ pub(crate) struct Mempool {
 }
 
 impl Mempool {
+    /// Frees the memory that an earlier burst has left behind.
+    pub(crate) fn shrink(&mut self) {
+        self.payers.shrink_to(capacity_after_cut(self.payers.len()));
+        self.line.shrink_to(capacity_after_cut(self.line.len()));
+        self.waits.shrink_to(capacity_after_cut(self.waits.len()));
+    }
+
     /// Returns how many more payments the mempool admits. It admits only as many as can drain
     /// within [`Wait::Queue`] at the current rate, because a longer queue only delays everybody
     /// (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
