@@ -90,7 +90,8 @@ class Deadline:
     def error(self) -> SmtError:
         """Returns the error to raise once the deadline has passed.
 
-        That is `timeout`, unless the endpoint was out of date, unreachable, or in another network.
+        That is `timeout`, unless no endpoint could be reached, or the last one that answered was
+        out of date or in another network.
         """
         cause = self.cause
         if cause and cause.kind in (
@@ -282,20 +283,17 @@ class Endpoints:
         Between attempts it backs off, and fails over if needed. It has no time limit of its own, so
         the caller must be inside `within(deadline)`.
         """
-        retry = Retry(self)
+        retry, unreachable = Retry(self), 0
         while True:
             try:
                 result = await attempt()
             except SmtError as error:
                 if is_closed(error) or not should_retry(error):
                     raise
-                # Remember the error for the timeout message. But do not replace `wrong_network`
-                # with another endpoint's `unreachable`, which would help the user less.
-                if not (
-                    error.kind == "unreachable"
-                    and deadline.cause
-                    and deadline.cause.kind == "wrong_network"
-                ):
+                # Remember the error for the deadline. One dead endpoint must not hide what the
+                # others say, so `unreachable` replaces an error only if all have failed in a row.
+                unreachable = unreachable + 1 if error.kind == "unreachable" else 0
+                if deadline.cause is None or unreachable == 0 or unreachable >= len(self.urls):
                     deadline.cause = error
                 await retry.back_off(error)
             else:

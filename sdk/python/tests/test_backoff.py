@@ -1,11 +1,11 @@
-"""The pauses between the attempts of a connection whose endpoints are all down."""
+"""The pauses and the errors of a connection whose endpoints are down."""
 
 import asyncio
 
 import pytest
 
 from smt_client import SmtError
-from smt_client.endpoints import PAUSE_SECONDS_MAX, Endpoints, Retry
+from smt_client.endpoints import PAUSE_SECONDS_MAX, Deadline, Endpoints, Retry
 
 
 @pytest.mark.parametrize("count", [1, 2, 5])
@@ -26,3 +26,27 @@ def test_a_round_of_all_endpoints_takes_one_pause(count, monkeypatch):
     monkeypatch.setattr(asyncio, "sleep", record)
     asyncio.run(fail_repeatedly())
     assert PAUSE_SECONDS_MAX / 2 <= sum(pauses[-count:]) <= PAUSE_SECONDS_MAX
+
+
+@pytest.mark.parametrize(
+    ("errors", "expected"),
+    [
+        (["unreachable"], "unreachable"),
+        (["unreachable", "bad_reply", "unreachable"], "timeout"),
+        (["wrong_network", "unreachable"], "wrong_network"),
+        (["disconnected", "unreachable", "unreachable"], "unreachable"),
+    ],
+)
+def test_a_dead_endpoint_does_not_hide_what_the_other_says(errors, expected):
+    async def error_after_the_attempts():
+        endpoints = Endpoints(["ws://127.0.0.1:1/a", "ws://127.0.0.1:1/b"], None, None)
+        deadline, kinds = Deadline(None), iter(errors)
+
+        async def attempt():
+            if kind := next(kinds, None):
+                raise SmtError(kind, "the attempt has failed", True)
+            return deadline.error()
+
+        return await endpoints.repeat(attempt, deadline)
+
+    assert asyncio.run(error_after_the_attempts()).kind == expected
