@@ -68,6 +68,13 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
     let mut referred =
         home.command(&format!("wallet --wallet-dir guest --rpc {rpc} faucet {payee} --amount 7"));
     assert!(output(referred.current_dir(&home.dir)).unwrap().contains("received 7"));
+    let faucet_url_through = |url: &str, state: &str| {
+        let (_follower, line) = joined(join(&home, url, &hash, &format!("--state {state}")));
+        let rpc = line["rpc"].as_str().unwrap().to_owned();
+        Endpoint::new(endpoint.node, rpc).info().unwrap().faucet_url
+    };
+    assert_eq!(faucet_url_through(rpc, "second").as_deref(), Some(url));
+    assert_eq!(faucet_url_through(&format!("{url}/?token=secret"), "third"), None);
     drop(follower);
 
     let state = format!("stranger/.local/share/smt/nodes/{hash:.16}");

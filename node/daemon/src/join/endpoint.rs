@@ -3,11 +3,12 @@
 //! The bootnodes are taken from signed [address records](AddressRecord).
 
 use anyhow::{Context as _, bail, ensure};
-use smt_api::methods::{GetHandOvers, GetPeers};
+use smt_api::methods::{GetHandOvers, GetNodeInfo, GetPeers};
 use smt_api::schema::{Empty, GenesisReply, HandOversQuery};
 use smt_api::wire::HexBytes;
 use smt_api::{Client, ClientError};
 use smt_base::output::say;
+use smt_client::EndpointUrl;
 use smt_consensus::{Network, Roster};
 use smt_genesis::network_of;
 use smt_gossip::PeerAddr;
@@ -89,6 +90,19 @@ fn genesis_from_reply(
     };
     Verified::new(file, hash)
         .with_context(|| format!("{url} has sent a false genesis; use another endpoint"))
+}
+
+/// Returns the URL of a development network's faucet, for a node that joins it through `url`.
+///
+/// Every endpoint of `smt-node dev` has a faucet, and a follower names one. All clients will see
+/// the result, so `url` is not used if it has a path or a query, which may contain a token.
+pub(crate) fn faucet_url(client: &Client, url: &EndpointUrl) -> Option<EndpointUrl> {
+    let info = client.call::<GetNodeInfo>(&Empty {}).ok();
+    if let Some(named) = info.and_then(|info| info.faucet_url) {
+        return named.parse().ok();
+    }
+    let (_scheme, place) = url.as_str().split_once("://")?;
+    (!place.trim_end_matches('/').contains(['/', '?'])).then(|| url.clone())
 }
 
 /// Fetches the addresses of replicas, and keeps those that the replica itself has signed. Replicas

@@ -100,12 +100,9 @@ impl Join {
         if ["retain_bytes", "retain_epochs"].iter().all(|key| layered.origin(key) == "default") {
             settings.retain_bytes = RETAIN_BYTES;
         }
-        // Each endpoint of `smt-node dev` has a faucet, so refer clients to the given one.
-        if verified.genesis.kind() == NetworkKind::Development
-            && settings.faucet_key.is_none()
-            && !self.url.has_credentials()
-        {
-            settings.faucet_url.get_or_insert_with(|| self.url.clone());
+        if verified.genesis.kind() == NetworkKind::Development && settings.faucet_url.is_none() {
+            settings.faucet_url = endpoint::faucet_url(&client, &self.url)
+                .filter(|url| settings.check_faucet_url(url).is_ok());
         }
         // Use a free port if the default one is busy. With an address book, leave the port unset,
         // because the book names it.

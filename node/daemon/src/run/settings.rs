@@ -228,17 +228,21 @@ impl RunSettings {
         }
     }
 
+    /// Checks that this node may refer its clients to a faucet at `url`.
+    pub(crate) fn check_faucet_url(&self, url: &EndpointUrl) -> Result<(), Broken> {
+        let broken = |rule: &str| Broken::new("faucet_url", format!("{url:?}"), rule);
+        if url.has_credentials() {
+            return Err(broken("every client can read it, so it must have no user or password"));
+        }
+        if self.faucet_key.is_some() {
+            return Err(broken("cannot be combined with faucet_key: this node is the faucet"));
+        }
+        Ok(())
+    }
+
     fn check_faucet(&self) -> Result<(), Broken> {
         if let Some(url) = &self.faucet_url {
-            let broken = |rule: &str| Broken::new("faucet_url", format!("{url:?}"), rule);
-            if url.has_credentials() {
-                return Err(broken(
-                    "every client can read it, so it must have no user or password",
-                ));
-            }
-            if self.faucet_key.is_some() {
-                return Err(broken("cannot be combined with faucet_key: this node is the faucet"));
-            }
+            self.check_faucet_url(url)?;
         }
         let limits = [
             ("faucet_amount", self.faucet_amount),
