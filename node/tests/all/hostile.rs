@@ -8,7 +8,9 @@ mod proofs;
 
 use crate::network_watches::{answer, getter, notification};
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
-use crate::support::net::{Caller, Endpoint, LONG, Net, Person, Rng, cbor, eventually, seed, turn};
+use crate::support::net::{
+    Caller, Endpoint, LONG, Net, Person, Rng, cbor, eventually, goes_on, seed, turn,
+};
 use crate::support::socket::Socket;
 use crate::support::times::Times;
 use attacker::Attacker;
@@ -28,7 +30,7 @@ use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, Message};
 use smt_types::{Amount, Canonical, Digest, Epoch, ShardAddress};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 #[test]
@@ -223,9 +225,7 @@ fn pay_beside_a_liar(times: Times) {
         // The liar stops when `_running` is dropped, so a failure below does not wait for it.
         let (_running, stop) = mpsc::channel::<()>();
         scope.spawn(move || {
-            let pause = Duration::from_millis(20);
-            let goes_on = |_: &_| stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout);
-            for round in (0..).take_while(goes_on) {
+            for round in (0..).take_while(|_| goes_on(&stop, Duration::from_millis(20))) {
                 if lies.load(Ordering::Relaxed) {
                     attacker
                         .extremes(round)
@@ -312,7 +312,7 @@ fn a_replica_that_sends_anything_but_the_truth_harms_nobody_and_is_named() {
             }
             let large = vec![0xa5; MESSAGE_BYTES_MAX];
             let mut round = 0u64;
-            while stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+            while goes_on(&stop, pause) {
                 round += 1;
                 // No message at all, cut short, altered, of another length than it says.
                 let mut noise: Vec<u8> = (0..rng.below(5_000)).map(|_| rng.next() as u8).collect();

@@ -11,7 +11,7 @@
 //! holds even for a table that grows by doubling.
 
 use crate::support::join::{BALANCE, HERE, Home, SEED};
-use crate::support::net::{Caller, Endpoint, LONG_MS, Net, Person, Rng, node, turn, wire};
+use crate::support::net::{Caller, Endpoint, LONG_MS, Net, Person, Rng, goes_on, node, turn, wire};
 use crate::support::socket::Socket;
 use peak_alloc::PeakAlloc;
 use serde_json::json;
@@ -31,8 +31,7 @@ use smt_types::{
 };
 use std::fs;
 use std::net::Ipv4Addr;
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, MutexGuard};
+use std::sync::{Arc, MutexGuard, mpsc};
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 
@@ -225,7 +224,7 @@ impl Nodes {
 /// holds more for a cut with payments, so it would otherwise fill up whenever payments are measured.
 fn trickle(net: &Net, stop: &mpsc::Receiver<()>) {
     let (mut rng, pause) = (Rng(2), Duration::from_millis((EPOCH_MS / 2).into()));
-    for turn in (0..).take_while(|_| stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout)) {
+    for turn in (0..).take_while(|_| goes_on(stop, pause)) {
         let [payer, payee] = [turn % 2, 1 - turn % 2].map(|index| &net.people[2 + index]);
         let payment = sign(net, &mut rng, payer, Seq(turn as u64 / 2), payee);
         net.endpoints[0].submit(&payment, WaitFor::Final, LONG_MS).unwrap();

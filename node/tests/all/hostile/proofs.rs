@@ -2,7 +2,7 @@
 
 use super::attacker::Attacker;
 use crate::support::join::{BALANCE, Home, Network, SEED};
-use crate::support::net::{Endpoint, LONG, Net, Process, eventually, node, smt, turn};
+use crate::support::net::{Endpoint, LONG, Net, Process, eventually, goes_on, node, smt, turn};
 use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
 use smt_api::methods::GetEvidence;
@@ -18,7 +18,7 @@ use smt_types::{
     SnapshotHeader, View,
 };
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::mpsc;
 use std::time::Duration;
 
 /// A member of four that signs two histories for its committee, and serves a forged header to
@@ -107,7 +107,7 @@ impl Liar {
     /// Lies in every epoch, until the sender of `stop` is dropped.
     fn lie(&self, stop: &mpsc::Receiver<()>) {
         let (forged, mut signed) = (json!({ "Ok": self.forged_snapshot() }), Epoch(0));
-        while stop.recv_timeout(Duration::from_millis(200)) == Err(RecvTimeoutError::Timeout) {
+        while goes_on(stop, Duration::from_millis(200)) {
             // Counted under the lock, so that a test that sees the forgery also sees its count.
             self.attacker.header_lie.lock().unwrap().get_or_insert_with(|| {
                 self.forgeries.fetch_add(1, Ordering::Relaxed);

@@ -37,6 +37,7 @@ use std::net::Ipv4Addr;
 use std::ops::{Deref, DerefMut};
 use std::path::Path;
 use std::process::{Command, ExitStatus, Output};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -106,6 +107,12 @@ pub fn eventually<T, E: Display>(
     look: impl FnMut() -> Result<T, E>,
 ) -> T {
     smt_harness::eventually(what, limit, look).unwrap()
+}
+
+/// Waits for `pause`, and returns whether a background thread should go on. It should stop once the
+/// sender of `stop` is dropped, which also happens if the test fails.
+pub fn goes_on(stop: &mpsc::Receiver<()>, pause: Duration) -> bool {
+    stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout)
 }
 
 /// A seed for everything random in a test: fixed, or `SMT_TEST_SEED`; printed.
