@@ -7,9 +7,9 @@
 /// larger memory, cache misses can slow a program down to 25 ns per unit of fuel.
 const CACHED_BYTES: usize = 512 << 10;
 
-/// The surcharge for a call whose memory exceeds `CACHED_BYTES`. The fuel of its instructions is
-/// charged to the shard's budget this many additional times, so that it counts five times in all.
-/// The budget allows 5 ns per unit of fuel, a fifth of what such a call can take.
+/// How many extra times a call's instructions are charged to the shard's budget if its memory
+/// exceeds `CACHED_BYTES`. The budget assumes 5 ns per unit of fuel and such a call can take 25 ns,
+/// so its instructions count five times in all.
 const UNCACHED_SURCHARGE: u64 = 4;
 
 /// A kind of work, other than instructions, that costs fuel.

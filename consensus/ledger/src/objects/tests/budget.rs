@@ -88,6 +88,12 @@ fn no_call_takes_half_a_second_of_a_public_shard() {
         let bytes = world.live.budget().total.bytes - before.bytes;
         assert!((1 << 20..Limits::PUBLIC.bytes_per_second / 2).contains(&bytes), "{bytes}");
     }
+    // An endless loop in a large memory takes the most fuel.
+    let (mut world, object) = started(&Source { pages: 9, ..smt_attacks::plain_loop() });
+    let before = world.live.budget().total.fuel;
+    world.items(vec![Item::Due { object, call: 1 }]);
+    let fuel = world.live.budget().total.fuel - before;
+    assert!((4 * MAX_FUEL..Limits::PUBLIC.fuel_per_second / 2).contains(&fuel), "{fuel}");
 }
 
 #[test]
