@@ -12,9 +12,10 @@ use std::hash::Hash;
 /// processor's cache when they are used.
 pub const PREFETCH_MAX: usize = 512;
 
-/// Returns the capacity to which a collection of payments shrinks at a cut, if it has `len` entries
-/// then. It would otherwise keep the memory of its largest burst forever. With room for twice as
-/// many, it need not grow again under a steady load.
+/// Returns the capacity that a collection keeps after a cut, given its length `len` at that cut.
+///
+/// A collection that never shrinks keeps the memory of its largest burst. Twice the length is
+/// enough for a steady load, so only a burst makes it grow again.
 #[must_use]
 pub fn capacity_after_cut(len: usize) -> usize {
     len.saturating_mul(2)
@@ -122,7 +123,7 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.reserve(more);
     }
 
-    /// Frees the memory that `capacity` entries, or the present ones, do not need.
+    /// Frees unused memory, but keeps room for at least `capacity` entries.
     pub fn shrink_to(&mut self, capacity: usize) {
         self.0.shrink_to(capacity);
     }

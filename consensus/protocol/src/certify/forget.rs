@@ -66,7 +66,8 @@ impl Certify {
     /// moves locks to the store, and a step cannot read its own writes, so the replica could
     /// otherwise vote without seeing those locks.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, has_prepared: bool) {
-        // Shrink before evicting, while the table is at its fullest.
+        // Eviction runs about once per epoch, so the table now holds a whole epoch's slots. If it
+        // shrank afterwards, it would have to grow again in every epoch.
         self.slots.shrink_to(capacity_after_cut(self.slots.len()));
         self.mempool.shrink();
         // The batches that only await applied records are evicted too if they take too much room.
