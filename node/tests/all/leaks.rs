@@ -260,7 +260,8 @@ fn only_a_planted_leak_makes_nodes_grow() {
     assert!(nodes.level_off("epochs", EPOCHS / 4, Nodes::idle));
     assert!(nodes.level_off("connections", CONNECTIONS, Nodes::connect));
     assert!(nodes.level_off("payments", PAYMENTS, Nodes::pay));
-    assert!(!nodes.level_off("payments with a planted leak", PAYMENTS / 10, Nodes::pay_and_leak));
+    // With fewer payments, noise could cancel most of the planted leak.
+    assert!(!nodes.level_off("payments with a planted leak", PAYMENTS / 5, Nodes::pay_and_leak));
     // Calls fill a cache that empties again after `EPOCHS`, so they come last.
     nodes.call(CALLS);
     assert!(nodes.level_off("calls", CALLS, Nodes::call));
