@@ -7,7 +7,7 @@
 #   build       everything needed to compile the node: Rust, C and C++ compilers, and RocksDB
 #   nextest     the runner of Rust's tests
 #   wasm        Rust's standard library for WebAssembly
-#   python      Python 3.11 with the client's libraries, pytest, Ruff and DuckDB. Sets
+#   python      Python 3.11 with the client's libraries, pytest, Ruff, mypy and DuckDB. Sets
 #               CLIENT_PYTHON and PYTHONPATH
 #   node        Node 20 and npm
 #   chromium    a browser
@@ -186,7 +186,7 @@ provide_python() {
   fi
   local venv=$out/venv requirements
   requirements=$(cat "$root/sdk/python/smt_client/requirements.txt" &&
-    printf '%s\n' 'pytest>=9,<10' 'duckdb-cli>=2,<3' 'ruff==0.17.8')
+    printf '%s\n' 'pytest>=9,<10' 'duckdb-cli>=2,<3' 'ruff==0.17.8' 'mypy==2.5.0')
   if [[ ! -x "$venv/bin/python" ||
     "$(cat "$venv/requirements.txt" 2>/dev/null)" != "$requirements" ]]; then
     say "Installing Python's libraries into $venv"
