@@ -1,7 +1,7 @@
 // Compiles every *instance*, a circuit with fixed parameters, and checks that its constraints have
 // not changed. Called by `scripts/generate circuits`.
 //
-//   node compile.mjs BUILD MODULES [--check | --write]
+//   node compile.mjs BUILD MODULES [--check [NAME…] | --write]
 //
 // - BUILD: the output folder. It is kept between runs, and an instance is recompiled only if its
 //   *stamp*, a hash of its sources, has changed.
@@ -12,7 +12,8 @@
 // compressed copy of that file (pack.mjs).
 //
 // --check, the default, fails if hashes.json or a copy is out of date. --write updates them. Use it
-// only for an intended change, because a changed circuit needs new keys.
+// only for an intended change, because a changed circuit needs new keys. With names, --check
+// compiles and compares only those instances.
 
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -22,7 +23,7 @@ import { PACKED, checkOrWritePacked } from "./pack.mjs";
 import { writeSources } from "./sources.mjs";
 
 const home = dirname(fileURLToPath(import.meta.url));
-const [build, modules, mode] = process.argv.slice(2);
+const [build, modules, mode, ...chosen] = process.argv.slice(2);
 const version = JSON.parse(readFileSync(join(modules, "circom2/package.json"), "utf8")).version;
 
 // Returns the number of constraints in an .r1cs file.
@@ -36,7 +37,8 @@ function countConstraints(file) {
   return bytes.readUInt32LE(at + 12 + 60);
 }
 
-const names = writeSources(build);
+const all = writeSources(build);
+const names = chosen.length > 0 ? chosen : all;
 // Only the tests use circomlib. They compile some of its templates to compare them with ours.
 cpSync(join(modules, "circomlib/circuits"), join(build, "circomlib"), { recursive: true });
 const instances = {};
@@ -50,7 +52,7 @@ for (const [i, name] of names.entries()) {
   const file = join(build, "out", `${name}.r1cs`);
   instances[name] = { constraints: countConstraints(file), r1cs: sha(readFileSync(file)) };
 }
-const stale = PACKED.filter(
+const stale = PACKED.filter((name) => names.includes(name)).filter(
   (name) => !checkOrWritePacked(name, join(build, "out", `${name}.r1cs`), mode === "--write"),
 );
 const text =
@@ -66,7 +68,8 @@ if (mode === "--write") {
     instance ? `${instance.constraints} constraints, ${instance.r1cs}` : "none";
   if (committed.compiler !== JSON.parse(text).compiler)
     differing.push(`compiler: ${committed.compiler}`);
-  for (const name of new Set([...names, ...Object.keys(committed.instances)])) {
+  const removed = Object.keys(committed.instances).filter((name) => !all.includes(name));
+  for (const name of [...names, ...removed]) {
     const [was, is] = [committed.instances[name], instances[name]];
     if (JSON.stringify(was) !== JSON.stringify(is)) {
       differing.push(`${name}: ${show(is)}; committed: ${show(was)}`);

@@ -260,7 +260,14 @@ export function test(name, body) {
 
 export async function run() {
   let [passed, failed] = [0, 0];
-  const wanted = tests.filter(([name]) => !filter || name.includes(filter));
+  const parts = (filter ?? "").split("|");
+  const wanted = tests.filter(([name]) => parts.some((part) => name.includes(part)));
+  for (const part of parts) {
+    check(
+      wanted.some(([name]) => name.includes(part)),
+      `no test's name contains "${part}"`,
+    );
+  }
   for (const [name, body] of wanted) {
     const start = Date.now();
     try {
@@ -274,5 +281,5 @@ export async function run() {
     }
   }
   console.log(`${passed} passed, ${failed} failed`);
-  process.exit(failed > 0 || wanted.length === 0 ? 1 : 0);
+  process.exit(failed > 0 ? 1 : 0);
 }
