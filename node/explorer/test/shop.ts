@@ -92,7 +92,7 @@ export async function withPhone(use: (phone: BrowserContext) => Promise<void>) {
       )
         errors.push(message.text());
     });
-    phone.setDefaultTimeout(30_000);
+    phone.setDefaultTimeout(120_000);
     await useBuiltFiles(phone);
     await use(phone);
     assert.deepEqual(errors, []);

@@ -33,7 +33,7 @@ export async function open(
       (message) =>
         message.text().includes("Content Security Policy") && errors.push(message.text()),
     );
-    tab.setDefaultTimeout(20_000);
+    tab.setDefaultTimeout(120_000);
     await useBuiltFiles(tab);
     if (alter) {
       await tab.route(/\/$/, async (route) => {

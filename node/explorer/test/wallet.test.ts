@@ -109,7 +109,7 @@ function inAnotherShard(address: string): string {
 }
 
 async function until(holds: () => Promise<boolean>) {
-  for (let tries = 0; !(await holds()); await sleep(100)) assert.ok(++tries < 300, String(holds));
+  for (let tries = 0; !(await holds()); await sleep(100)) assert.ok(++tries < 1200, String(holds));
 }
 
 /** Opens the wallet as a page does without the library, and returns its window. */

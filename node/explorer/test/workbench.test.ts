@@ -360,7 +360,7 @@ test(
         ),
       );
     // Cargo may have to wait for its lock while other tests compile their programs.
-    const compiled = { timeout: 120_000 };
+    const compiled = { timeout: 600_000 };
     const program = await develop(folder, endpoint!);
     await open(program.url, (ann) =>
       open(program.url, async (bob) => {
