@@ -1,5 +1,5 @@
-# Runs .ci/run for each push and pull request, and all suites each night. It also runs the gate on
-# macOS.
+# Runs .ci/run for each push and pull request, and the gate and all longer suites each night. It
+# also runs the gate on macOS.
 name: test
 
 on:

@@ -11,22 +11,29 @@ Each table is about the page whose path is in `code` in the heading above it. It
 - a `scripts/test NAME` that is no suite, stage or long test, and a `scripts/bench NAME` that is no
   benchmark.
 - a row without a test.
+- a row of whose tests `.ci/run` runs none, unless it says "Not in CI, because" and the reason. It
+  asks `.ci/run --list` for the selection.
+- a line of scripts/lib/samples that names no test, because the runners would ignore it.
 
 It cannot tell whether a test proves its promise, or whether a page has gained a promise.
 """
 
 import re
+import subprocess
 import sys
 import tempfile
+import tomllib
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 from links import CODE, ROOT  # noqa: E402
 
 PAGE = "docs/internals/promises.md"
+SAMPLES = "scripts/lib/samples"
+EXCUSE = re.compile(r"Not in CI, because \w")
 # How each language declares the test NAME.
 DECLARATIONS = {
-    ".rs": r"^ *#\[(?:tokio::)?test\b.*\n(?: *(?:#\[|//).*\n)* *(?:async )?fn NAME\(",
+    ".rs": r"^(?: *#\[.*\n)* *#\[(?:tokio::)?test\b.*\n(?: *(?:#\[|//).*\n)* *(?:async )?fn NAME\(",
     ".py": r"^ *(?:async )?def (?=test_)NAME\(",
     ".ts": r'^ *test\(\s*"NAME",',
 }
@@ -70,15 +77,46 @@ def fault(root, known, test):
         return "is neither FILE::TEST nor a command of scripts/test or scripts/bench"
     if not file.is_file():
         return "no such file"
-    source = file.read_text("utf-8")
-    if re.search(DECLARATIONS[file.suffix].replace("NAME", re.escape(name)), source, re.M):
+    if declaration(file, name):
         return None
-    is_function = re.search(rf"\b(?:fn|def|function) {re.escape(name)}\b", source)
+    is_function = re.search(rf"\b(?:fn|def|function) {re.escape(name)}\b", file.read_text("utf-8"))
     return "this function is not a test" if is_function else "no such test"
 
 
+def declaration(file, name):
+    pattern = DECLARATIONS[file.suffix].replace("NAME", re.escape(name))
+    return re.search(pattern, file.read_text("utf-8"), re.M)
+
+
+def selection(root):
+    """The lines of `.ci/run --list`, which `selection` in scripts/test explains."""
+    listed = subprocess.check_output([root / ".ci/run", "--list"], text=True)
+    return set(listed.splitlines())
+
+
+def is_selected(root, selected, test):
+    """Whether continuous integration runs this test, which exists."""
+    if test.startswith("scripts/") and "::" not in test:
+        return any(f"{line} ".startswith(f"{test} ") for line in selected)
+    path, _, name = test.partition("::")
+    if selected & {test, f"{path}::*"}:
+        return True
+    file = root / path
+    if file.suffix != ".rs" or "#[ignore" in declaration(file, name)[0]:
+        return False
+    manifest = next(it / "Cargo.toml" for it in file.parents if (it / "Cargo.toml").is_file())
+    package = tomllib.loads(manifest.read_text("utf-8"))["package"]["name"]
+    profiles = tomllib.loads((root / ".config/nextest.toml").read_text("utf-8"))["profile"]
+    left_out = re.fullmatch(r"not test\(/([^/]*)/\)", profiles["default"]["default-filter"])
+    assert left_out, "promises.py does not understand nextest's default filter"
+    return f"package {package}" in selected and not re.search(left_out[1], f"{file.stem}::{name}")
+
+
 def check(root):
-    known, page, rows = commands(root), None, 0
+    known, selected, page, rows = commands(root), selection(root), None, 0
+    for number, line in enumerate((root / SAMPLES).read_text("utf-8").splitlines(), 1):
+        if line and not line.startswith("#") and (wrong := fault(root, known, line)):
+            yield f"{SAMPLES}:{number}: {line}: {wrong}"
     for number, line in enumerate((root / PAGE).read_text("utf-8").splitlines(), 1):
         at = f"{PAGE}:{number}"
         if line.startswith("## "):
@@ -94,9 +132,15 @@ def check(root):
         tests = [span[2] for span in CODE.finditer(cell)]
         if not tests:
             yield f"{at}: this promise has no test"
-        for test in tests:
-            if wrong := fault(root, known, test):
-                yield f"{at}: {test}: {wrong}"
+        faults = {test: wrong for test in tests if (wrong := fault(root, known, test))}
+        for test, wrong in faults.items():
+            yield f"{at}: {test}: {wrong}"
+        if tests and not faults:
+            runs = any(is_selected(root, selected, test) for test in tests)
+            if not runs and not EXCUSE.search(cell):
+                yield f"{at}: .ci/run runs none of its tests; name a short one, or see {SAMPLES}"
+            elif runs and EXCUSE.search(cell):
+                yield f"{at}: it says that it is not in CI, but .ci/run runs one of its tests"
     if not rows:
         yield f"{PAGE}:1: there is no promise"
 
@@ -107,16 +151,34 @@ def test():
         "scripts/test": "#  suite | stage | needs | contents\n   gate | ids --few | python | ids\n",
         "scripts/lib/long-tests": "crash | node/crash | kills\n",
         "scripts/bench": "#   scripts/bench tps [--short]\n",
+        ".ci/run": "#!/bin/sh\necho 'scripts/test ids --few\npackage a\na.py::*\na.rs::pays\n"
+        "a.ts::it pays (once)'\n",
+        ".config/nextest.toml": "[profile.default]\ndefault-filter = 'not test(/::timed_/)'\n",
+        SAMPLES: "# A comment.\n\na.rs::pays\n",
+        "Cargo.toml": '[package]\nname = "a"\n',
+        "zk/Cargo.toml": '[package]\nname = "zk"\n',
+        "zk/src/b.rs": "#[test]\nfn proves() {}\n",
         "a.rs": '#[test]\n#[ignore = "slow"]\nfn pays() {}\nfn helper() {}\n'
+        "#[test]\n#[ignore]\nfn slow() {}\n#[ignore]\n#[test]\nfn slower() {}\n"
+        "#[test]\nfn timed_pays() {}\n"
         "#[tokio::test]\nasync fn waits() {}\n// #[test]\n// fn old() {}\n",
         "a.py": "def test_pays():\n    pass\ndef helper():\n    pass\n",
-        "a.ts": 'test(\n  "it pays (once)",\n  () => {},\n);\n',
+        "a.ts": 'test(\n  "it pays (once)",\n  () => {},\n);\ntest("it waits", f);\n',
         PAGE: "## `README.md`\n| promise | test |\n| --- | --- |\n",
     }
     for row, want in [
         ("| never loses money | `a.rs::pays`, `a.rs::waits`, `a.py::test_pays` |", None),
         ("| batch … 1,024 | `a.ts::it pays (once)`, `scripts/bench tps --short` |", None),
         ("| money | `scripts/test gate`, `scripts/test ids`, `scripts/test crash` |", None),
+        ("| money | `a.rs::slow`, `a.rs::waits` |", None),
+        ("| money | `a.py::test_pays` |", None),
+        ("| money | `a.rs::pays` |", None),
+        ("| money | `scripts/bench tps`. Not in CI, because it is a time |", None),
+        ("| money | `scripts/bench tps`. Not in CI |", "runs none"),
+        ("| money | `a.rs::pays`. Not in CI, because it is slow |", "runs one"),
+        ("| money | `a.rs::slow`, `a.rs::slower`, `a.rs::timed_pays` |", "runs none"),
+        ("| money | `zk/src/b.rs::proves`, `a.ts::it waits` |", "runs none"),
+        ("| money | `scripts/test crash`, `scripts/test ids --all` |", "runs none"),
         ("| never loses time | `a.rs::pays` |", ':4: README.md no longer says "never loses time"'),
         ("| batch … 10 | `a.rs::pays` |", "no longer says"),
         ("| | `a.rs::pays` |", "no longer says"),
@@ -134,13 +196,21 @@ def test():
         ("## `b.md`\n| money | `a.rs::pays` |", "names no page"),
         ("", "there is no promise"),
     ]:
-        with tempfile.TemporaryDirectory() as folder:
-            root = Path(folder)
-            for file, content in {**sound, PAGE: sound[PAGE] + row}.items():
-                (root / file).parent.mkdir(parents=True, exist_ok=True)
-                (root / file).write_text(content, "utf-8")
-            found = list(check(root))
-            assert [want in line for line in found] == [True] if want else not found, (row, found)
+        found = mistakes({**sound, PAGE: sound[PAGE] + row})
+        assert [want in line for line in found] == [True] if want else not found, (row, found)
+    renamed = {SAMPLES: "a.rs::paid\n", PAGE: sound[PAGE] + "| money | `a.rs::pays` |"}
+    assert mistakes(sound | renamed) == [f"{SAMPLES}:1: a.rs::paid: no such test"]
+
+
+def mistakes(files):
+    """What `check` finds in a project of these files."""
+    with tempfile.TemporaryDirectory() as folder:
+        root = Path(folder)
+        for file, content in files.items():
+            (root / file).parent.mkdir(parents=True, exist_ok=True)
+            (root / file).write_text(content, "utf-8")
+        (root / ".ci/run").chmod(0o755)
+        return list(check(root))
 
 
 def main():

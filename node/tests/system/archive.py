@@ -3,6 +3,8 @@ all stores are gone.
 
   scripts/test archive [--payments N] [--seed N]
       three shards under faults; then exports, receipts and statements from the archives alone
+  scripts/test archive --short
+      one shard without faults: an archive keeps the payments that the stores have deleted
   scripts/test archive --size
       the bytes of a payment at 100 a second, and of an idle day
   scripts/test archive --far [--rate N] [--delay-ms MS]
@@ -408,6 +410,48 @@ def check_statements_and_pruning(net, postings, sums):
     )
 
 
+def outlast_pruning(net, options):
+    """Only one replica has an archive, so the others show what the stores have deleted."""
+    found(net, 1, 100, 2)
+    keeper, *others = net.replicas
+    keeper.start("--retain-epochs", RETAINED, "--archive", "kept")
+    for node in others:
+        node.start("--retain-epochs", RETAINED)
+    net.wait_until_ready()
+    load = Load(net, options.seed, 5, 0.1)
+    until("20 payments are final", lambda: load.errors or len(load.paid) >= 20)
+    load.stop()
+    end = keeper.metric("smt_epoch") + 5
+    until("the archive has every payment", lambda: keeper.metric("smt_archive_last_epoch") > end)
+    until(
+        "the other stores have deleted them",
+        lambda: all(node.metric("smt_first_epoch") > end for node in others),
+        0.3,
+    )
+    with Connection(keeper.url) as connection:
+        for id, terms in load.paid.items():
+            receipt = bytes.fromhex(keeper.insist("smt_getReceipt", {"id": id})["receipt"])
+            paid = connection.verify_receipt(receipt)
+            assert (paid.id, paid.payer, paid.payee, paid.amount) == (id, *terms)
+    check(True, "the replica with an archive has a valid receipt of each")
+    # While it runs, the others pass such questions on to it.
+    keeper.stop()
+    check(
+        not any(others[0].call("smt_getReceipt", {"id": id}) for id in list(load.paid)[:3]),
+        "without that replica, there are no receipts",
+    )
+    net.stop()
+    for node in net.replicas:
+        node.lose_disk()
+    net.smt("archive", "verify", "kept")
+    rows = exported(net, "payments", "kept")
+    check(
+        sorted((row["id"], row["payer"], row["payee"], int(row["amount"])) for row in rows)
+        == sorted((id, *terms) for id, terms in load.paid.items()),
+        "without any store, the archive lists each payment once",
+    )
+
+
 def fill_and_mend(net, options):
     """The replicas have no archives and keep only a few epochs, so a new follower can get the past
     only from a web server."""
@@ -611,6 +655,7 @@ def main():
     parser.add_argument(
         "--size", action="store_true", help="measure the size; it takes nine minutes"
     )
+    parser.add_argument("--short", action="store_true", help="test only that it outlasts pruning")
     parser.add_argument("--far", action="store_true", help="test the distant follower")
     parser.add_argument("--rate", type=int, default=3000, help="its shard's payments a second")
     parser.add_argument("--delay-ms", type=int, default=150, help="its delay in each direction")
@@ -621,6 +666,8 @@ def main():
         if options.far
         else [measure_size]
         if options.size
+        else [outlast_pruning]
+        if options.short
         else [outlast_faults, fill_and_mend]
     ):
         try:

@@ -82,10 +82,19 @@ fn assert_works(lab: &mut Lab, gateways: &[usize]) {
 }
 
 #[test]
+fn a_quorum_that_is_up_goes_on_in_forty_seeds() {
+    assert_survivors_go_on(40);
+}
+
+#[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_quorum_that_is_up_goes_on() {
+    assert_survivors_go_on(1_200);
+}
+
+fn assert_survivors_go_on(seeds: u64) {
     let failed =
-        survivors::sweep(0..1_200, |seed, what| println!("smt-sim survivors {seed}: {what}"));
+        survivors::sweep(0..seeds, |seed, what| println!("smt-sim survivors {seed}: {what}"));
     assert_eq!(failed, 0);
 }
 

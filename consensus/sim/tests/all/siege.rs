@@ -52,6 +52,19 @@ fn thirty_sieges_are_withstood() {
     withstand(30);
 }
 
+/// Nine replicas bear two liars, so these sieges check the bounds on waits too.
+#[test]
+fn two_liars_of_nine_stay_within_the_bounds_on_waits() {
+    let options = Options::siege();
+    let is_wanted = |it: World| (it.shape.level, it.shape.replicas, it.faults().liars) == (0, 9, 2);
+    let wanted = (0..5_000).filter(|seed| is_wanted(World::new(*seed, options)));
+    let seeds: Vec<u64> = wanted.take(3).collect();
+    assert_eq!(seeds.len(), 3);
+    for seed in seeds {
+        assert_eq!(simulate(seed, options).verdict, Verdict::Passed, "{}", options.command(seed));
+    }
+}
+
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn two_thousand_sieges_are_withstood_and_use_every_forger() {
