@@ -11,6 +11,7 @@ import sys
 from .. import launcher
 from ..launcher import ROOT, TARGET
 from .home import HERE
+from .record_shards import key_in
 
 CLIENT = ROOT / "sdk/typescript"
 SECONDS_MAX = 900
@@ -44,6 +45,10 @@ def with_each_client(home, copy, language, run):
 
 def commands(home, copy):
     execute(home, copy, "bash", "commands.sh", home.url("0-1"))
+
+
+def operate(home, copy):
+    execute(home, copy, "bash", "operate.sh", home.url("0-1"), home / "archive")
 
 
 def rpc(home, copy):
@@ -92,6 +97,7 @@ def install_package(folder):
 def rust(home, copy):
     def run(folder, endpoint):
         execute(home, folder, HERE / "compile-rust", folder / "library.rs", folder / "library")
+        (folder / "rust.key").write_text(key_in(0).export())
         execute(home, folder, "./library", endpoint)
 
     with_each_client(home, copy, "rust", run)
@@ -99,6 +105,7 @@ def rust(home, copy):
 
 PROGRAMS = {
     "commands.sh": commands,
+    "operate.sh": operate,
     "rpc.py": rpc,
     "kiosk.rs": sdk,
     "library.py": python,

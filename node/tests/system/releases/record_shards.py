@@ -32,6 +32,12 @@ def seats(shard):
     return [f"{shard}-{seat}" for seat in range(4)]
 
 
+def key_in(shard):
+    while shard_index((key := Key.make()).address(PREFIX), 3) != shard:
+        pass
+    return key
+
+
 class Shards(Recorded):
     def __init__(self, folder, release):
         super().__init__(folder)
@@ -51,8 +57,7 @@ class Shards(Recorded):
             made = self.ask(f"wallet new --name {name} --shard 0 --phrase-out {name}.phrase")
             self.facts[name] = made["address"]
         for name, shard in KEYS.items():
-            while shard_index((key := Key.make()).address(PREFIX), 3) != shard:
-                pass
+            key = key_in(shard)
             self.write(f"{name}.key", key.export())
             self.keys[name], self.facts[name] = key, key.address(PREFIX)
 

@@ -14,14 +14,16 @@ from .programs import PROGRAMS
 
 
 @pytest.fixture(scope="module")
-def runs(shards, release, tmp_path_factory):
-    """All programs run at once, because they mostly wait for the network."""
+def runs(shards, release, tmp_path_factory, request):
+    """The chosen programs run at once, because they mostly wait for the network."""
+    chosen = " ".join(test.name for test in request.session.items)
     with ThreadPoolExecutor(len(PROGRAMS)) as pool:
         yield {
             name: pool.submit(
                 run, shards, breaks.patched(release, tmp_path_factory.mktemp("run") / "it")
             )
             for name, run in PROGRAMS.items()
+            if name in chosen
         }
 
 

@@ -1,7 +1,7 @@
 """This commit continues with the files of every release. docs/concepts/compatibility.md makes the
 promises that are tested here.
 
-If one of these tests fails, mend the code. An archive never changes once its release is out.
+If one of these tests fails, mend the code. An archive never changes.
 """
 
 import contextlib
@@ -14,7 +14,7 @@ import unittest
 
 from smt_client import new_id
 
-from ..launcher import Failed, eventually
+from ..launcher import Failed, call, eventually
 from . import clients
 from .home import HERE, Home
 
@@ -101,6 +101,11 @@ class Release:
                 f"wallet send --from alice --to {self.facts['private']} --amount {amount} --id {id} --timeout 100"
             )
         self.assertEqual(self.home.ask("wallet balance --private bob")["balance"], "280")
+
+    def test_node_serves_the_proof_that_it_has_kept(self):
+        served = call(self.home.url("0-0"), "smt_getGlobalProof")
+        recorded = self.facts["answers"]["light verify account.proof"]
+        self.assertEqual(served and served["epochs"], recorded["epochs"])
 
     def test_object_continues_its_table_and_index(self):
         self.call(self.facts["jobs"], "add 5 6 0")

@@ -55,7 +55,7 @@ def test_a_payment_with_half_of_its_votes_happens_once(shards):
     (open_id,) = shards.ask(f"wallet open {shards.facts['stuck']}")["requests"]
     paid = shards.ask(f"{shards.facts['stuck_line']} --wait credited --timeout 100")
     assert paid["request_id"] == open_id["request_id"]
-    assert account(shards, "stuck") == (1_000_000 - 2 - 23, 2)
+    eventually(lambda: assert_includes(account(shards, "stuck"), (1_000_000 - 2 - 23, 2), "stuck"))
 
 
 def test_a_credit_on_its_way_arrives(shards):

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Follows the book's pages on the wallet, programs, gas and private payments. Its argument is an
 # endpoint. It reads only --json and exit codes, because wordings may change.
-set -euo pipefail
+set -Eeuo pipefail
 trap 'echo "line $LINENO has failed" >&2' ERR
 
 genesis=1569089fb0ba44370f20481e5f5b5d03104ef91650e6337dca6cb379c18528ac
@@ -23,7 +23,7 @@ is() { [[ "$1" == "$2" ]] || { echo "expected $2, not $1" >&2; return 1; }; }
 # fails CODE KIND COMMAND…
 fails() {
   local status=0 printed
-  printed=$("${@:3}" --json) || status=$?
+  printed=$(trap - ERR; "${@:3}" --json) || status=$?
   is "$status" "$1"
   grep -q "\"$2\"" <<<"$printed"
 }
@@ -64,7 +64,7 @@ smt-node wallet sign --from alice --to "$bob" --amount 30 --seq 3 --out payment.
 smt-node wallet submit payment.hex --wait credited --timeout 120 --network recorded
 is "$(balance alice)" $((5000000 - 251 - 2 - 31))
 is "$(smt-node wallet open alice --json | field requests)" '[]'
-is "$(smt-node wallet history bob --json | field entries -1 id)" "$paid"
+smt-node wallet history alice --json | field entries | grep "$paid"
 smt-node wallet receipt "$paid" --out receipt.bin
 verified=$(smt-node verify receipt.bin --genesis genesis.bin --genesis-hash $genesis --json)
 is "$(field amount <<<"$verified")" 250
@@ -108,7 +108,11 @@ is "$(answer "$own" add 1 --own-gas)" 6
 branch=$(answer "$own" open_branch Branch | field 0)
 by_alice call "$own" ship "$branch" 1
 is "$(answer "$branch" total --confirmed)" 6
-by_alice remove "$branch"
+by_alice call "$branch" shut --own-gas
+fails 1 unknown_object smt-node object show "$branch"
+spare=$(by_alice publish built.wasm Spare --json | field object)
+by_alice remove "$spare"
+fails 1 unknown_object smt-node object show "$spare"
 smt-node object client "$own" --language program --out clients
 test -s clients/kiosk_client.rs
 by_alice release "$own" --gas

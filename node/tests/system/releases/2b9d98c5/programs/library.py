@@ -77,8 +77,9 @@ def payments(connection, wallet):
         assert stream.cursor
     assert sum(change.amount for change in changes) == -spent
     assert payment.id in [change.payment.id for change in changes]
-    newest = next(iter(connection.history(shop)))
-    assert (newest.amount, newest.counterparty) == (3, wallet.address())
+    # The faucet's payment may be listed first, because an epoch's entries are not chronological.
+    newest = next(it for it in connection.history(wallet.address()) if it.direction == "out")
+    assert newest.id in [change.payment.id for change in changes]
 
 
 def publish(connection, wallet, key):
@@ -154,9 +155,17 @@ async def with_asyncio(address, key):
         assert (await AsyncWallet(connection, key).pay(payee, 250, timeout=120)).amount == 250
 
 
+def key_in_first_shard(connection):
+    """The endpoint has that shard. Other shards' replicas take turns, and one of them may lag."""
+    while True:
+        key = Key(Key.make().export())
+        if connection.call("smt_getProof", {"address": key.address("smtdev")})["shard"] == "0":
+            return key
+
+
 def main():
-    key = Key(Key.make().export())
     with Connection([ENDPOINT], genesis=GENESIS) as connection:
+        key = key_in_first_shard(connection)
         (welcome,) = Kiosk(connection, KIOSK, key).latest(20).get()
         assert (welcome.author, welcome.text) == ("Olive", "welcome")
         assert welcome.time < time.time() * 1000

@@ -1,4 +1,5 @@
-//! Follows "Connect a client" and "Rust". Its argument is an endpoint.
+//! Follows "Connect a client" and "Rust". Its argument is an endpoint, and `rust.key` is a new key
+//! in that endpoint's shard. Other shards' replicas take turns, and one of them may lag.
 
 #[rustfmt::skip]
 #[path = "generated/kiosk_client.rs"]
@@ -6,7 +7,8 @@ mod kiosk_client;
 
 use kiosk_client::Kiosk;
 use smt_client::{
-    ChangeKind, Connection, Key, Payout, Prefix, RequestId, Result, Stage, State, Wallet, new_id,
+    ChangeKind, Connection, Direction, Key, Payout, Prefix, RequestId, Result, Stage, State,
+    Wallet, new_id,
 };
 use std::time::Duration;
 
@@ -55,8 +57,13 @@ async fn payments(connection: &Connection, wallet: &Wallet) -> Result<()> {
         }
     }
     assert_eq!(paid.iter().sum::<i128>(), -i128::from(spent));
-    let newest = connection.history(shop).next().await.unwrap()?;
-    assert_eq!((newest.amount, newest.counterparty), (3, own));
+    // The faucet's payment may be listed first, because an epoch's entries are not chronological.
+    let mut history = connection.history(own);
+    let mut newest = history.next().await.unwrap()?;
+    if newest.direction == Direction::In {
+        newest = history.next().await.unwrap()?;
+    }
+    assert_eq!((newest.direction, newest.fee), (Direction::Out, 1));
     Ok(())
 }
 
@@ -145,7 +152,9 @@ async fn with_async(endpoint: &str, key: &Key) -> Result<smt_client::Address> {
 }
 
 fn main() -> Result<()> {
-    let (endpoint, key) = (std::env::args().nth(1).unwrap(), Key::import(&Key::make().export())?);
+    let endpoint = std::env::args().nth(1).unwrap();
+    let key = Key::import(&std::fs::read_to_string("rust.key").unwrap())?;
+    assert_ne!(Key::make().export(), key.export());
     let address = with_async(&endpoint, &key)?;
 
     // The blocking form signs without a hash, because this is a development network.

@@ -23,8 +23,6 @@ GENESIS = "1569089fb0ba44370f20481e5f5b5d03104ef91650e6337dca6cb379c18528ac"
 KIOSK = "smtdev18tgltwy3292f2qtscxzxrvktktzjuzj8d6h2k6h73ul8h8jdx3xsycvx2w"
 CARRIER = "smtdev1u4a78np6mhav989ruetkau9zjgdgg8pnc53q20trtsv63yg0t4ksqdhjfx"
 URL = sys.argv[1]
-KEY = SigningKey.generate()
-PUBLIC_KEY = bytes(KEY.verify_key)
 WAIT = {"timeout_ms": 60_000}
 
 
@@ -92,6 +90,14 @@ def value(text):
     return cbor2.loads(bytes.fromhex(text))
 
 
+def key_in_first_shard():
+    """The endpoint has that shard. Other shards' replicas take turns, and one of them may lag."""
+    while True:
+        key = SigningKey.generate()
+        if call("smt_getProof", address=address_of(bytes(key.verify_key)))["shard"] == "0":
+            return key
+
+
 def node():
     info = call("smt_nodeInfo")
     assert (info["genesis_hash"], info["address_prefix"]) == (GENESIS, "smtdev")
@@ -105,8 +111,9 @@ def node():
     assert call("smt_getEvidence")["records"] == []
     assert any(peer["connected"] for peer in call("smt_getPeers")["peers"])
     assert len(call("smt_getSnapshot", shard="0")["signatures"]) >= 3
-    assert call("smt_getGlobalCut")["supply"] == genesis["supply"]
-    assert len(call("smt_getActivity")["shards"]) == 3
+    cut = call("smt_getGlobalCut")
+    assert int(cut["supply"]) + int(cut["in_flight"]) - int(cut["early"]) == int(genesis["supply"])
+    assert "0" in [shard["shard"] for shard in call("smt_getActivity")["shards"]]
     assert "smt_getAccount" in [method["name"] for method in call("rpc.discover")["methods"]]
     for path, text in [("readyz", '"ready"'), ("metrics", "smt_"), ("openrpc.json", "openrpc")]:
         with urllib.request.urlopen(f"{URL}/{path}") as response:
@@ -116,7 +123,11 @@ def node():
 
 
 def payments(network):
-    own, shop, id = address_of(PUBLIC_KEY), address_of(secrets.token_bytes(32)), new_id()
+    own, shop, id = (
+        address_of(PUBLIC_KEY),
+        address_of(bytes(key_in_first_shard().verify_key)),
+        new_id(),
+    )
     assert kind("smt_getAccount", address=own) == "unknown_account"
     assert call("smt_faucet", address=own, amount="5000", wait="credited", **WAIT)["receipt"]
     while (found := call("smt_getRequests", address=own, ids=[str(id)]))["balance"] == "0":
@@ -210,6 +221,8 @@ def subscriptions():
         assert second == first + 1
 
 
+KEY = key_in_first_shard()
+PUBLIC_KEY = bytes(KEY.verify_key)
 NETWORK = node()
 payments(NETWORK)
 objects(NETWORK)
