@@ -52,7 +52,8 @@ def build_release():
         ).returncode:
             raise Failed(f"{NEWEST} does not compile")
         (sources / "target/debug/smt-node").rename(program)
-        shutil.rmtree(sources)
+        # The sources stay, because the program may load the RocksDB that they have installed.
+        shutil.rmtree(sources / "target")
     return program
 
 
