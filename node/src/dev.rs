@@ -258,7 +258,8 @@ impl DevCommand {
         // shards may differ from the settings, so check them again.
         let original = origin::last_cut(&self.from)?;
         if let Some(cut) = &original {
-            smt_base::output::say(&crate::genesis::words::restart(cut));
+            let list = crate::genesis::words::not_carried(cut).unwrap_or_default();
+            smt_base::output::say(&(list + &crate::genesis::words::restart(cut)));
         }
         let asked_shards = Some(shards).filter(|_| layered.origin("shards") != "default");
         let shape = original

@@ -9,10 +9,12 @@ use crate::error::RestartError;
 use crate::evidence::Evidence;
 use crate::export::Export;
 use crate::report::ShardEnd;
+use crate::version0::{Conversion, rows};
 use smt_consensus::{Network, Roster};
-use smt_ledger::{ShardLedger, history};
+use smt_ledger::{Contents, ShardLedger, history};
 use smt_types::genesis::StartState;
 use smt_types::header::CertifiedHeader;
+use smt_types::registry::registry_of;
 use smt_types::{
     Checker, Digest, Epoch, Genesis, ReplicaIndex, Rules, ShardAddress, SnapshotHeader, Succession,
 };
@@ -30,6 +32,8 @@ pub(crate) struct Sources<'a> {
     pub(crate) seen: Vec<&'a CertifiedHeader>,
     pub(crate) evidence: Vec<&'a Evidence>,
     pub(crate) checker: &'a dyn Checker,
+    /// What has converted the exports, if they are of version 0.
+    pub(crate) conversion: Option<&'a Conversion>,
     genesis_header: &'a SnapshotHeader,
 }
 
@@ -67,6 +71,7 @@ pub(crate) fn by_shard<'a>(
     exports: &[&'a Named],
     evidence: &'a [Evidence],
     checker: &'a dyn Checker,
+    conversion: Option<&'a Conversion>,
 ) -> Result<Vec<Sources<'a>>, RestartError> {
     let roster = Roster::new(network);
     let mut hand_overs: Vec<_> =
@@ -89,6 +94,7 @@ pub(crate) fn by_shard<'a>(
                 seen: Vec::new(),
                 evidence: evidence.iter().filter(|evidence| evidence.shard == shard).collect(),
                 checker,
+                conversion,
                 genesis_header,
             },
         );
@@ -196,10 +202,13 @@ impl<'a> Sources<'a> {
         ))
     }
 
+    /// Verifies the base state's accounts and objects, and returns their ledger. A conversion from
+    /// version 0 adds to `notes` what it changes.
     pub(crate) fn open(
         &self,
         base: &Base<'_>,
         genesis: &Genesis,
+        notes: &mut BTreeSet<String>,
     ) -> Result<ShardLedger, RestartError> {
         let name = base.name;
         let (parts, contents) =
@@ -211,7 +220,13 @@ impl<'a> Sources<'a> {
         if ledger.start_state() != (StartState { accounts, supply, objects, position }) {
             return Err(invalid(name, "its accounts and objects are not those of its header"));
         }
-        Ok(ledger)
+        if self.conversion.is_none() {
+            return Ok(ledger);
+        }
+        let Contents { accounts, rows } = base.export.state.contents.clone();
+        let rows = rows::convert(rows, registry_of(self.shard), notes);
+        let rows = rows.ok_or_else(|| invalid(name, "a row of its objects cannot be read"))?;
+        Ok(ShardLedger::from_contents(genesis, self.shard, Contents { accounts, rows }, position)?)
     }
 
     /// Returns the seat whose votes were recorded in this export's store. Only such a store is sure
@@ -244,7 +259,8 @@ impl<'a> Sources<'a> {
     fn check_cut(&self, export: &Export) -> Result<(), String> {
         let header = export.header();
         export.state.opening.check().map_err(|error| error.to_string())?;
-        if history::commitment(&export.state.history) != export.state.opening.parts.history {
+        let history = history::commitment(&export.state.history);
+        if self.conversion.is_none() && history != export.state.opening.parts.history {
             return Err("its history is not that of its header".to_owned());
         }
         if header.rules > Rules::NEWEST {

@@ -20,21 +20,22 @@ use crate::error::RestartError;
 use crate::evidence::Evidence;
 use crate::export::Export;
 use crate::last_epoch::Draft;
-use crate::report::{LeftOut, Reason, Report, Transfer};
+use crate::report::{Converted, LeftOut, Reason, Report, Transfer};
 use crate::settle::Discrepancies;
+use crate::version0::{Conversion, NOT_CARRIED};
 use smt_consensus::Network;
 use smt_ledger::Account;
 use smt_ledger::history::{Body, RanEntry};
 use smt_ledger::objects::{Stopped, registry_of};
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::credit::Credit;
-use smt_types::log::Entry;
+use smt_types::log::{Entry, Item};
 use smt_types::proof::RanOperation;
 use smt_types::{
     Address, Amount, Checker, Digest, Epoch, Genesis, PaymentId, ReplicaKeys, Rules, Seq,
     ShardAddress, SignedPayment, Slot,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What is left of the old network.
 #[derive(Clone, Copy)]
@@ -98,11 +99,25 @@ impl LastCut {
     /// [`RestartError`] for invalid inputs, and for anything that the operators have to decide
     /// first.
     pub fn execute(inputs: Inputs<'_>, choices: &Choices) -> Result<LastCut, RestartError> {
+        LastCut::execute_after(None, inputs, choices)
+    }
+
+    /// Like [`LastCut::execute`], for exports that may be the result of a `conversion`. That then
+    /// verifies the signatures.
+    ///
+    /// # Errors
+    /// As for [`LastCut::execute`].
+    pub fn execute_after<'a>(
+        conversion: Option<&'a Conversion>,
+        mut inputs: Inputs<'a>,
+        choices: &Choices,
+    ) -> Result<LastCut, RestartError> {
+        inputs.checker = conversion.map_or(inputs.checker, |conversion| conversion);
         let Inputs { genesis, genesis_hash, network, exports, checker, .. } = inputs;
         let fallen_back = |(name, export): &Named| Some((name.clone(), export.fallen_back()?));
         let fallbacks: Vec<Named> = exports.iter().filter_map(fallen_back).collect();
         let (all, mut shards) = (Vec::from_iter(exports.iter().chain(&fallbacks)), Vec::new());
-        for sources in base::by_shard(network, &all, inputs.receipts, checker)? {
+        for sources in base::by_shard(network, &all, inputs.receipts, checker, conversion)? {
             let base = sources.choose(&choices.headers)?;
             shards.push((sources, base));
         }
@@ -141,9 +156,10 @@ impl LastCut {
         shards.iter().for_each(|(_, base)| cut.books.open(&base.export.state.contents.accounts));
         in_flight.into_iter().for_each(|credit| cut.books.deliver(credit));
 
-        let (mut objects, mut waiting) = (BTreeMap::new(), Vec::new());
+        let (mut objects, mut waiting, mut notes) = (BTreeMap::new(), Vec::new(), BTreeSet::new());
         for (sources, base) in &shards {
-            let mut stopped = Stopped::new(&sources.open(base, genesis)?, base.export.header());
+            let ledger = sources.open(base, genesis, &mut notes)?;
+            let mut stopped = Stopped::new(&ledger, base.export.header());
             if !base.has_ended() {
                 cut.run_entries(sources, base, &mut stopped);
                 cut.make_candidates(sources, base, &stopped);
@@ -177,6 +193,7 @@ impl LastCut {
             found.check(choices.adjustments.as_ref())?;
         }
         cut.report.discrepancies = found.for_report();
+        cut.report.converted = conversion.map(|_| cut.converted(notes));
         let mut drafts = Vec::new();
         for (stopped, (_, base)) in objects.values_mut().zip(&shards) {
             let body = cut.take_body(base);
@@ -249,7 +266,10 @@ impl Cut<'_> {
         for (id, (signed @ SignedPayment { payment, signature }, assurance)) in
             assured_payments(sources, base)
         {
-            let credit = Credit::of_payment(payment);
+            // A converted payment keeps its old id, by which its payer and other shards know it.
+            let old = sources.conversion.and_then(|it| it.signed(&payment.payer, id.0, signature));
+            let id = old.map_or(id, PaymentId);
+            let credit = Credit { payment: id, ..Credit::of_payment(payment) };
             // Votes do not prove that the payer has signed, if too many seats were dishonest.
             if payment.seq >= self.books.position(&credit.payer).next_seq
                 && sources.shard.contains(&credit.payer)
@@ -298,9 +318,27 @@ impl Cut<'_> {
     }
 
     fn leave_out(&mut self, credit: &Credit, reason: Reason) {
-        let (signed, hrp) = (self.signed.get(&credit.payment), self.inputs.genesis.hrp());
-        let entry = signed.map(|it| LeftOut { payment: Transfer::of(&it.payment, hrp), reason });
+        let entry = self.transfer(credit).map(|payment| LeftOut { payment, reason });
         self.report.left_out.extend(entry);
+    }
+
+    fn transfer(&self, credit: &Credit) -> Option<Transfer> {
+        let signed = self.signed.get(&credit.payment)?;
+        Some(Transfer::of(credit.payment, &signed.payment, self.inputs.genesis.hrp()))
+    }
+
+    /// Reports on a restart from version 0. `notes` has what has changed about its programs.
+    fn converted(&self, notes: BTreeSet<String>) -> Converted {
+        let items = self.entries.iter().flat_map(|(_, entry)| entry.items.iter());
+        let ordered = items.filter_map(Item::signed).map(|signed| signed.operation.id());
+        let mut calls = BTreeMap::from_iter(ordered.map(|id| (id.0.to_hex(), "skipped".into())));
+        for ran in self.bodies.values().flat_map(Body::outcomes) {
+            let outcome = ran.outcome.as_ref().map_or_else(String::as_str, |_| "succeeded");
+            calls.insert(ran.id.0.to_hex(), outcome.to_owned());
+        }
+        let not_carried = NOT_CARRIED.map(str::to_owned).into_iter().chain(notes).collect();
+        let payments = self.books.made.iter().filter_map(|made| self.transfer(made)).collect();
+        Converted { not_carried, payments, calls }
     }
 
     fn take_body(&mut self, base: &Base<'_>) -> Body {

@@ -30,6 +30,7 @@ pub mod report;
 mod settle;
 mod start;
 mod tail;
+pub mod version0;
 
 pub use error::RestartError;
 pub use evidence::Evidence;

@@ -5,8 +5,8 @@
 //! Addresses have the old network's prefix. Amounts are decimal strings, as in JSON-RPC.
 
 use serde::{Deserialize, Serialize};
-use smt_types::Payment;
 use smt_types::address::Hrp;
+use smt_types::{Payment, PaymentId};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a restart has done.
@@ -24,6 +24,22 @@ pub struct Report {
     pub discrepancies: Vec<Discrepancy>,
     /// The balance changes with which the operators have settled the discrepancies, by address.
     pub adjustments: BTreeMap<String, String>,
+    /// What is special about a restart from [version 0](crate::version0) of the exports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub converted: Option<Converted>,
+}
+
+/// What a restart from version 0 has lost. It also lists what the last cut has done, because no
+/// history will.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Converted {
+    /// What is not carried over, each in a few sentences.
+    pub not_carried: Vec<String>,
+    /// The payments that were made after the base states.
+    pub payments: Vec<Transfer>,
+    /// The ids of the calls that were ordered after the base states, each with what today's rules
+    /// have made of it.
+    pub calls: BTreeMap<String, String>,
 }
 
 /// The header from which an old shard is continued, and how certain it is that nothing is lost.
@@ -103,9 +119,9 @@ impl Report {
 }
 
 impl Transfer {
-    pub(crate) fn of(payment: &Payment, hrp: Hrp) -> Transfer {
+    pub(crate) fn of(id: PaymentId, payment: &Payment, hrp: Hrp) -> Transfer {
         Transfer {
-            id: payment.id().0.to_hex(),
+            id: id.0.to_hex(),
             request_id: (!payment.request.is_nil()).then(|| payment.request.to_string()),
             payer: payment.payer.address().to_bech32(hrp),
             seq: payment.seq.0,

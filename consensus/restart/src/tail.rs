@@ -27,7 +27,7 @@ impl Sources<'_> {
         type Votes = BTreeMap<ReplicaIndex, Bitmap>;
         let mut united: BTreeMap<Digest, (Vec<&Excerpt>, &Committee, Votes)> = BTreeMap::new();
         for (batch, votes) in self.exports.iter().flat_map(|(_, export)| &export.batches) {
-            let Some(committee) = committee_of(batch).filter(|_| batch.is_consistent()) else {
+            let Some(committee) = committee_of(batch).filter(|_| self.is_consistent(batch)) else {
                 continue;
             };
             let digest = batch.header.digest();
@@ -71,7 +71,7 @@ impl Sources<'_> {
         for cut in cuts.filter(|cut| cut.value.epoch > epoch) {
             for named in cut.value.bits.iter() {
                 let mut parts = excerpts.get(&named.header).cloned().unwrap_or_default();
-                parts.retain(|excerpt| excerpt.is_consistent());
+                parts.retain(|excerpt| self.is_consistent(excerpt));
                 let payment = |index| parts.iter().find_map(|excerpt| excerpt.payment(index));
                 payments.extend(named.bits.iter().filter_map(payment));
             }
@@ -85,7 +85,9 @@ impl Sources<'_> {
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {
         let committee = self.succession.at(Epoch(base.epoch().0.saturating_add(1)));
         let decided = base.export.state.decision.as_ref().map(|decision| decision.value.log);
-        let head = decided.unwrap_or_else(|| LogHead::first(committee));
+        // In version 0, the first seat has begun every shard's log.
+        let first = self.conversion.map_or(LogHead::first(committee), |_| LogHead::default());
+        let head = decided.unwrap_or(first);
         let is_authorised = |signed: &SignedOperation| {
             self.checker.check(
                 &signed.operation.caller,
@@ -140,5 +142,11 @@ impl Sources<'_> {
             chain.push(*entry);
         }
         chain
+    }
+
+    /// Returns whether a batch has the payments that its header names. A conversion has verified
+    /// that with their old bytes.
+    fn is_consistent(&self, batch: &Excerpt) -> bool {
+        self.conversion.is_some() || batch.is_consistent()
     }
 }

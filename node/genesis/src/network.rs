@@ -6,8 +6,10 @@ use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use smt_consensus::Network;
 use smt_consensus::routes::{DISTRICT_LEVELS, Routes};
 use smt_ledger::{GenesisState, LedgerError};
+use smt_types::codec::Label;
+use smt_types::crypto::{Field, poseidon};
 use smt_types::genesis::GenesisError;
-use smt_types::{Committee, Digest, Genesis, ShardAddress};
+use smt_types::{Committee, Digest, Domain, Genesis, ShardAddress, hash};
 use std::sync::Arc;
 
 /// Why a genesis is invalid.
@@ -101,4 +103,19 @@ pub fn genesis_hash(genesis: &Genesis, state: &GenesisState) -> Result<Digest, N
     let key = LightKey::of(genesis)?;
     let hash = key.map_or(state.genesis_hash, |key| state.hash_with(genesis, &key.hash));
     Ok(Digest(*hash.as_bytes()))
+}
+
+/// Returns the hash that `genesis` had as `file`, before a conversion changed its bytes. This is
+/// [`Genesis::hash`] with the digest of that file.
+pub(crate) fn hash_of_file(
+    genesis: &Genesis,
+    network: &Network,
+    file: &[u8],
+) -> Result<Digest, NetworkError> {
+    let digest = hash::hash(Domain::GenesisFile, file.get(Label::BYTES..).unwrap_or_default());
+    let (high, low) = Field::from_digest_halves(&digest);
+    let [id, supply] = [network.id.0.into(), network.supply.0].map(Field::from_u64);
+    let root = network.genesis_tree.root(ShardAddress::ROOT).unwrap_or(Field::ZERO);
+    let key = LightKey::of(genesis)?.map_or(Field::ZERO, |key| key.hash);
+    Ok(Digest(*poseidon(&[id, high, low, root, supply, key]).as_bytes()))
 }

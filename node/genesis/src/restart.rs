@@ -11,23 +11,29 @@
 //! | `start/OLD-SHARD.epoch` | `smt-last-epoch 1` | the old shard's [`LastEpoch`] |
 //!
 //! Each file consists of its magic line, its body in canonical bytes, and the BLAKE3 hash of both.
-//! Beside them, `start/predecessor.bin` is the old genesis file.
+//! Beside them, `start/predecessor.bin` is the old genesis file. A restart from [`version0`] of the
+//! exports keeps no history, so it writes neither that file nor the last epochs.
 
+use crate::network::hash_of_file;
 use crate::{NetworkError, network_of};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_base::durable;
 use smt_base::version::Unsupported;
 use smt_consensus::Network;
+use smt_ledger::objects::founded_address;
 use smt_ledger::{LedgerError, ShardLedger};
+use smt_restart::version0::{Conversion, OldExport};
 use smt_restart::{Choices, Evidence, Export, Inputs, LastCut, LastEpoch, RestartError, Start};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES};
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{
-    Canonical, DecodeError, Digest, Epoch, Genesis, RealChecker, Receipt, ShardAddress,
+    Address, Canonical, DecodeError, Digest, Epoch, Genesis, RealChecker, Receipt, ShardAddress,
 };
 use std::io;
 use std::path::{Path, PathBuf};
+
+pub use smt_restart::version0;
 
 /// The file name of a restart's report, which is stored next to the new genesis.
 pub const REPORT_FILE: &str = "restart.json";
@@ -140,11 +146,9 @@ pub fn output_files(genesis: &Genesis, start: &Start, cut: &LastCut) -> Vec<(Pat
     let states = states.map(|(shard, state)| (start_path(shard), pack(START, state)));
     let epochs = start.last_epochs.iter();
     let epochs = epochs.map(|last| (last_epoch_path(last.header.shard), pack(LAST_EPOCH, last)));
-    let others = [
-        (PREDECESSOR_FILE.into(), cut.old_genesis().to_bytes()),
-        (REPORT_FILE.into(), cut.report.to_json().into_bytes()),
-    ];
-    states.chain(epochs).chain(others).collect()
+    let history = epochs.chain([(PREDECESSOR_FILE.into(), cut.old_genesis().to_bytes())]);
+    let history = history.filter(|_| cut.report.converted.is_none());
+    states.chain(history).chain([(REPORT_FILE.into(), cut.report.to_json().into_bytes())]).collect()
 }
 
 /// Reads an old shard's last epoch, without verifying it.
@@ -192,6 +196,8 @@ pub struct Remains {
     exports: Vec<(String, Export)>,
     /// What the receipts prove. The caller may add the payments of archives.
     pub receipts: Vec<Evidence>,
+    /// What has converted the exports, if they are of version 0.
+    conversion: Option<Conversion>,
 }
 
 impl Remains {
@@ -203,27 +209,34 @@ impl Remains {
     /// to a different network than the files before it.
     pub fn read(paths: &[PathBuf]) -> Result<Remains, FileError> {
         let (mut first, mut exports, mut others) = (None, Vec::new(), Vec::new());
+        let mut conversion = None;
         for path in files_in(paths)? {
             let (bytes, name) = (read(&path)?, path.display().to_string());
-            let Some((genesis, export)) = unpack::<(Vec<u8>, Export)>(EXPORT, &path, &bytes)?
+            let Some((genesis, export, is_old)) = read_export(&path, &bytes, &mut conversion)?
             else {
                 others.push((path, bytes));
                 continue;
             };
-            let (first_path, first_genesis) =
-                first.get_or_insert_with(|| (path.clone(), genesis.clone()));
-            if *first_genesis != genesis {
-                let text = format!("belongs to another network than {}", first_path.display());
+            let (first_path, first_genesis, is_first_old) =
+                first.get_or_insert_with(|| (path.clone(), genesis.clone(), is_old));
+            if (&*first_genesis, *is_first_old) != (&genesis, is_old) {
+                let what = if *is_first_old == is_old { "network" } else { "version of exports" };
+                let text = format!("belongs to another {what} than {}", first_path.display());
                 return Err(FileError::Invalid(path, text));
             }
             exports.push((name, export));
         }
-        let (path, bytes) = first.ok_or(FileError::NoExports)?;
+        let (path, bytes, is_old) = first.ok_or(FileError::NoExports)?;
         let genesis = Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES);
+        let genesis = genesis.or_else(|error| version0::restarted_genesis(&bytes).ok_or(error));
         let genesis = genesis.map_err(|error| {
             FileError::Invalid(path, format!("has an invalid genesis: {error}"))
         })?;
-        let remains = Remains::new(genesis, exports)?;
+        let mut remains = Remains { conversion, ..Remains::new(genesis, exports)? };
+        if is_old {
+            remains.genesis_hash = hash_of_file(&remains.genesis, &remains.network, &bytes)?;
+            remains.renew_unfounded_pool();
+        }
         let receipts = others.into_iter().map(|(path, bytes)| {
             read_receipt(&bytes, &remains.network).map_err(|text| FileError::Invalid(path, text))
         });
@@ -236,7 +249,21 @@ impl Remains {
     /// [`FileError::Genesis`].
     pub fn new(genesis: Genesis, exports: Vec<(String, Export)>) -> Result<Remains, FileError> {
         let (network, genesis_hash) = network_of(&genesis)?;
-        Ok(Remains { genesis, genesis_hash, network, exports, receipts: Vec::new() })
+        let (receipts, conversion) = Default::default();
+        Ok(Remains { genesis, genesis_hash, network, exports, receipts, conversion })
+    }
+
+    /// Names today's program for a pool of version 0 that nobody has created yet, because the old
+    /// program can no longer be published.
+    fn renew_unfounded_pool(&mut self) {
+        let terms = smt_pool::terms(&self.genesis, &self.genesis_hash).to_arguments();
+        let shard = Address::default().shard(self.genesis.pool_origin(self.genesis_hash).level);
+        let Some(pool) = self.genesis.pool.as_mut() else { return };
+        let address = founded_address(shard, &pool.program, &terms, smt_pool::GUESTS_RATE);
+        let mut rows = self.exports.iter().flat_map(|(_, export)| &export.state.contents.rows);
+        if !rows.any(|(key, _)| key.starts_with(&address.0)) {
+            pool.program = smt_pool::program_hash();
+        }
     }
 
     /// Returns the epoch from which a shard will continue: that of its header in `choices`, or else
@@ -256,7 +283,7 @@ impl Remains {
     /// # Errors
     /// As for [`LastCut::execute`].
     pub fn last_cut(&self, choices: &Choices) -> Result<LastCut, RestartError> {
-        let Remains { genesis, genesis_hash, network, exports, receipts } = self;
+        let Remains { genesis, genesis_hash, network, exports, receipts, conversion } = self;
         let inputs = Inputs {
             genesis,
             genesis_hash: *genesis_hash,
@@ -265,14 +292,35 @@ impl Remains {
             receipts,
             checker: &RealChecker,
         };
-        LastCut::execute(inputs, choices)
+        LastCut::execute_after(conversion.as_ref(), inputs, choices)
     }
+}
+
+/// Decodes an export's file into the genesis file, the export, and whether it is of version 0.
+/// Returns `None` for another kind of file.
+fn read_export(
+    path: &Path,
+    bytes: &[u8],
+    conversion: &mut Option<Conversion>,
+) -> Result<Option<(Vec<u8>, Export, bool)>, FileError> {
+    let error = match unpack::<(Vec<u8>, Export)>(EXPORT, path, bytes) {
+        Ok(found) => return Ok(found.map(|(genesis, export)| (genesis, export, false))),
+        Err(error) => error,
+    };
+    let (genesis, old): (_, OldExport) = unpack(EXPORT, path, bytes)?.ok_or(error)?;
+    let text = "is damaged or forged, so leave it out: a batch or its cut is not what was signed";
+    let export = conversion.get_or_insert_default().export(old);
+    let export = export.ok_or_else(|| FileError::Invalid(path.to_owned(), text.to_owned()))?;
+    Ok(Some((genesis, export, true)))
 }
 
 /// Verifies a payment's ordinary receipt or [`HistoryReceipt`]. An error's text is meant to follow
 /// the file's name.
 fn read_receipt(bytes: &[u8], network: &Network) -> Result<Evidence, String> {
     let unreadable = |error| match error {
+        _ if version0::has_old_payment(bytes) => {
+            "is a receipt from before the first release, so leave it out".to_owned()
+        }
         DecodeError::Newer(newer) => format!("cannot be read: {newer}"),
         _ => "is neither an export of `smt-node genesis export` nor a receipt".to_owned(),
     };

@@ -14,6 +14,7 @@ use smt_base::table::columns;
 use smt_daemon::archive::folders::{
     Moment, Progress, check_new, explain, generations, is_empty, moment, print,
 };
+use smt_genesis::restart::version0;
 use smt_types::credit::Credit;
 use smt_types::proof::{Account, HistoryReceipt, Record};
 use smt_types::{Address, Canonical as _, Digest, Genesis};
@@ -224,6 +225,9 @@ impl VerifyStatement {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let file = &self.file;
         let read = std::fs::File::open(file).and_then(|mut file| Statement::read(&mut file));
+        if read.is_err() && std::fs::read(file).is_ok_and(|it| version0::has_old_payment(&it)) {
+            anyhow::bail!("{} {}", file.display(), version0::REFUSAL);
+        }
         let statement = read.map_err(ArchiveError::file(file))?;
         let known = self.pinned.chosen().check(&statement.genesis, &file.display())?;
         let proven = statement.verify(&known).map_err(ArchiveError::invalid(file.display()))?;

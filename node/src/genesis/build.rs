@@ -52,6 +52,7 @@ impl BuildCommand {
     pub(super) fn build(&self) -> anyhow::Result<(Genesis, AddressBook)> {
         let description = Description::read(&self.description)?;
         let old = self.last_cut(&description)?;
+        old.as_ref().and_then(words::not_carried).map_or(Ok(()), |list| print(&list))?;
         let Founded { genesis, book, start } = found_after(&description, old.as_ref())?;
         let hash = book.genesis_hash;
         let named = |(operator, _): &(Operator, PathBuf)| {

@@ -119,6 +119,14 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     Ok(columns(&rows.into_iter().chain(continued).collect::<Vec<_>>()))
 }
 
+/// Lists what a restart from version 0 of the exports cannot carry over.
+pub(crate) fn not_carried(cut: &LastCut) -> Option<String> {
+    let list = cut.report.converted.as_ref()?.not_carried.join("\n  - ");
+    Some(format!(
+        "The exports are from before the first release. The new network cannot carry:\n  - {list}\n"
+    ))
+}
+
 /// Describes a restart: the epoch at which each old shard ended, and what the [`LastCut`] did.
 pub(crate) fn restart(cut: &LastCut) -> String {
     let (report, sum) = (&cut.report, |of: fn(&Body) -> usize| cut.bodies().map(of).sum());

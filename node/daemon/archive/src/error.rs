@@ -16,6 +16,9 @@ pub enum Flaw {
     /// The file's first line names a format version that this release does not know.
     #[error("it has format version {0}, but this release reads version 1: install a newer release")]
     Newer(u32),
+    /// The data is of [version 0](crate::version0).
+    #[error("it {}", smt_genesis::restart::version0::REFUSAL)]
+    Unreleased,
     /// The segment holds different epochs than its file name states or than were requested.
     #[error("it holds {0}")]
     OtherSpan(Span),
@@ -94,7 +97,7 @@ pub enum ArchiveError {
     /// Data does not verify.
     #[error(
         "{origin} {}: {flaw}",
-        if matches!(flaw, Flaw::Newer(_) | Flaw::Lost(_) | Flaw::Restarted) { "cannot be read" } else { "is damaged or forged" }
+        if matches!(flaw, Flaw::Newer(_) | Flaw::Unreleased | Flaw::Lost(_) | Flaw::Restarted) { "cannot be read" } else { "is damaged or forged" }
     )]
     Invalid {
         /// The file, the URL or the peer.

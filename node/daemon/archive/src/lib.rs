@@ -36,6 +36,7 @@ pub mod segment;
 pub mod span;
 pub mod statement;
 pub mod trust;
+pub mod version0;
 pub mod web;
 
 pub use error::{ArchiveError, Flaw};

@@ -103,8 +103,9 @@ impl ArchivedNetwork {
     /// Opens the folder of this network's shard that contains `shard`, in the archive at `root`.
     ///
     /// # Errors
-    /// As for [`Folder::open`].
+    /// As for [`Folder::open`], and [`Flaw::Unreleased`].
     pub fn folder(&self, root: &Path, shard: ShardAddress) -> Result<Folder, ArchiveError> {
+        crate::version0::refuse(root)?;
         Folder::open(&root.join(self.subfolder()), self.genesis.clone(), self.trust(shard).into())
     }
 }

@@ -82,9 +82,7 @@ impl Past {
         archive: Option<&Path>,
     ) -> Result<Past, ArchiveError> {
         let (trust, subfolder) = (Arc::new(network.trust(shard)), network.subfolder());
-        let open = |root: &Path| {
-            Folder::open(&root.join(&subfolder), network.genesis.clone(), trust.clone())
-        };
+        let open = |root: &Path| network.folder(root, shard);
         let earlier = network.genesis.ancestors().iter().filter_map(|old| old.end_of(shard));
         Ok(Past {
             store,

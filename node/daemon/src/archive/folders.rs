@@ -9,6 +9,7 @@ use smt_archive::network::subfolder_of;
 use smt_archive::rows::time_text;
 use smt_archive::{ArchiveError, ArchivedNetwork, Flaw, Folder, Span};
 use smt_base::output::{self, say};
+use smt_genesis::restart::version0;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::{Canonical as _, DecodeError, Digest, Genesis, ShardAddress};
 use std::cell::Cell;
@@ -39,6 +40,9 @@ impl Pinned {
         };
         let genesis = match Genesis::from_bytes(bytes, MAX_GENESIS_BYTES) {
             Err(DecodeError::Newer(newer)) => bail!("cannot read the genesis in {origin}: {newer}"),
+            Err(_) if version0::restarted_genesis(bytes).is_some() => {
+                bail!("{origin} {}", version0::REFUSAL)
+            }
             other => other.with_context(invalid)?,
         };
         let network = ArchivedNetwork::new(genesis).with_context(invalid)?;
@@ -53,6 +57,7 @@ impl Pinned {
 
     /// Verifies the genesis of the archive in `dir`.
     pub fn open(&self, dir: &Path) -> anyhow::Result<ArchivedNetwork> {
+        smt_archive::version0::refuse(dir)?;
         let restarted = dir.join(subfolder_of(self.genesis_hash)).join(GENESIS);
         let path = if restarted.exists() { restarted } else { dir.join(GENESIS) };
         let bytes = std::fs::read(&path).with_context(|| {

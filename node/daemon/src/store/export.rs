@@ -29,6 +29,7 @@ pub fn export(
     out: &Path,
     archive: Option<&Path>,
 ) -> anyhow::Result<()> {
+    archive.map_or(Ok(()), smt_archive::version0::refuse)?;
     let (store, export) = read(state, old, credit_bytes)?;
     // A failed disk may be read-only. Its replica then cannot vote anyway.
     if !export.node.is_follower()

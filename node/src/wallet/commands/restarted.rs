@@ -10,6 +10,7 @@ use smt_api::methods::{GetHistoryReceipt, GetReceipt};
 use smt_api::schema::{ById, RecordQuery};
 use smt_base::output::{Exit, Failure};
 use smt_client::Network;
+use smt_genesis::restart::version0;
 use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::registry::registry_of;
 use smt_types::{Canonical as _, NetworkId, Receipt, ShardAddress};
@@ -71,8 +72,12 @@ pub(super) fn exchange(
 }
 
 /// Adds advice to the `failure` of a receipt that names another network, which may be the one that
-/// continues `network`.
+/// continues `network`. A receipt from before the first release gets its true cause instead.
 pub(super) fn advise(mut failure: Failure, bytes: &[u8], network: &Network) -> Failure {
+    if version0::has_old_payment(bytes) {
+        failure.message = format!("the receipt {}", version0::REFUSAL);
+        return failure;
+    }
     let ours = network.genesis().network;
     if let Some(theirs) = Claim::of(bytes).map(|claim| claim.network).filter(|it| *it != ours) {
         failure.message += &format!(

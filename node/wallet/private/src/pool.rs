@@ -23,6 +23,10 @@ use smt_wallet::ids::unsettled;
 /// wallet therefore pays the price that applies after this many more units are sold.
 const UNITS_AHEAD: u32 = 16;
 
+/// The hash of the pool's program in a network that continues one from before the first release.
+/// That program has the same methods and notes, and the pool's address follows from its hash.
+const VERSION_0_PROGRAM: &str = "01553e4dc7720e479c44c7e082b63ba6bd5e071bf273484c32c51c4e14ee6e19";
+
 /// The pool that a genesis names. It lives in the first shard, and may not have been created yet.
 #[derive(Clone, Debug)]
 pub struct NetworkPool {
@@ -40,12 +44,13 @@ impl NetworkPool {
     /// release does not know, or `bad_proving_key` if the pool's key is not secure enough for this
     /// kind of network.
     pub fn of(node: &Node) -> Result<NetworkPool, Failure> {
-        let (genesis, program) = (node.network.genesis(), smt_pool::program_hash());
+        let (genesis, current) = (node.network.genesis(), smt_pool::program_hash());
+        let program = genesis.pool.as_ref().map_or(current, |named| named.program);
         if genesis.pool.is_none() && !genesis.is_development() {
             let text = "this network has no private payments, because its genesis names no pool";
             return Err(Failure::text(Exit::Failed, "no_pool", text));
         }
-        if genesis.pool.as_ref().is_some_and(|named| named.program != program) {
+        if program != current && program.to_hex() != VERSION_0_PROGRAM {
             let text = "this network's pool runs another program than this wallet knows; use the \
                         release that has founded the network";
             return Err(Failure::text(Exit::Failed, "other_program", text));
