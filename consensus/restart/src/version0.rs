@@ -50,8 +50,8 @@ use std::collections::BTreeSet;
 /// follows the name of the refused thing.
 pub const REFUSAL: &str = "was written by a commit before the first release, such as 9393678b, \
     whose signed bytes differ. Only that commit's smt-node can verify it. To continue its network, \
-    run that program's `genesis export`, give the exports to this release's `genesis build --from`, \
-    and start in new directories. CHANGELOG.md has the steps";
+    run that program's `genesis export`, give the exports to this release's \
+    `genesis build --from`, and start in new directories. CHANGELOG.md has the steps";
 
 /// What no restart from version 0 carries over.
 pub(crate) const NOT_CARRIED: [&str; 4] = [

@@ -91,6 +91,8 @@ mod testnet_guide;
 mod two_networks;
 mod upgrade;
 mod verifying_keys;
+#[path = "../version0/tests.rs"]
+mod version0;
 mod wallet_cli;
 mod wallet_dev;
 mod wallet_failover;
