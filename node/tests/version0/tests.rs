@@ -340,3 +340,23 @@ fn old_receipts_and_statements_are_not_called_damaged_unless_they_are() {
         assert!(!old.refuses(&line, "").contains(CAUSE));
     }
 }
+
+#[test]
+fn an_old_archive_is_not_fetched() {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    let old = Recorded::unpack();
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let (address, root) = (listener.local_addr().unwrap(), old.path("archive"));
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            let file = fs::read(root.join(&head[0].split(' ').nth(1).unwrap()[1..]));
+            let status = if file.is_ok() { 200 } else { 404 };
+            write!(stream, "HTTP/1.1 {status} \r\nconnection: close\r\n\r\n").unwrap();
+            stream.write_all(&file.unwrap_or_default()).unwrap();
+        }
+    });
+    old.refuses(&format!("archive fetch http://{address} copy --genesis-hash $first"), CAUSE);
+    assert!(!old.path("copy").exists());
+}

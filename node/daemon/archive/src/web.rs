@@ -68,6 +68,7 @@ impl Mirror {
     pub fn listing(&self, shard: ShardAddress) -> Result<Option<Listing>, ArchiveError> {
         let url = self.url_of(shard, INDEX);
         let Some(bytes) = self.get_all(&url, INDEX_BYTES_MAX, TIMEOUT)? else { return Ok(None) };
+        crate::version0::refuse_index(&bytes, &url)?;
         // A segment never crosses the boundary between two volumes, so refuse a list that claims
         // otherwise.
         let listing = serde_json::from_slice(&bytes)
