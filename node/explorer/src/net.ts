@@ -40,15 +40,6 @@ export const endpoint = endpointOf(linked ?? "") ?? usualEndpoint;
 /** Whether the link has an `endpoint` parameter that is invalid, and was therefore ignored. */
 export const badEndpoint = linked !== null && !endpointOf(linked);
 
-/** Reads from `localStorage`. Returns `undefined` if the item is absent or storage is blocked. */
-export function readStored(name: string): string | undefined {
-  try {
-    return localStorage.getItem(name) ?? undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 const connected = new Signal<boolean | undefined>(undefined);
 /** The WebSocket connection that all views share. */
 export const connection = new Connection(endpoint, {

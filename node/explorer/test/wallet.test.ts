@@ -616,6 +616,16 @@ describe("the wallet", options, () => {
       await bob.reload();
       assert.equal(await bob.textContent("#address"), address);
     }));
+
+  test("a vault of a later version is refused as such, also in a tab that is already open", () =>
+    withPhone(async (phone) => {
+      const [open, other] = [await visit(phone, net.walletUrl), await visit(phone, net.walletUrl)];
+      await says(open, "Make a new wallet");
+      await other.evaluate(() => localStorage.setItem("smt wallet", '{"version":2}'));
+      await open.waitForSelector("text=install a newer release");
+      assert.equal(await open.locator("button, input").count(), 0);
+      assert.equal(await open.evaluate(() => localStorage.getItem("smt wallet")), '{"version":2}');
+    }));
 });
 
 test(

@@ -14,7 +14,7 @@ declare class BrowserKey implements Signer {
      * overwritten, so tabs that call this concurrently get the same key.
      *
      * Throws `not_available` outside browsers, and on pages that are served neither with TLS nor from
-     * localhost.
+     * localhost. Throws `newer_version` if a later release has converted the stored keys.
      */
     static open(name?: string): Promise<BrowserKey>;
     /** Returns the address of this key's account. `prefix` is the network's `address_prefix`. */

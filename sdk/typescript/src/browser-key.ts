@@ -3,6 +3,7 @@
 import { SmtError } from "./error.js";
 import { addressOf, type Signer } from "./key.js";
 import { bindMethods } from "./reactive.js";
+import { checkVersion } from "./stored.js";
 
 const DATABASE = "smt keys";
 const STORE = "keys";
@@ -32,7 +33,7 @@ export class BrowserKey implements Signer {
    * overwritten, so tabs that call this concurrently get the same key.
    *
    * Throws `not_available` outside browsers, and on pages that are served neither with TLS nor from
-   * localhost.
+   * localhost. Throws `newer_version` if a later release has converted the stored keys.
    */
   static async open(name = "default"): Promise<BrowserKey> {
     if (!globalThis.indexedDB || !globalThis.crypto?.subtle) {
@@ -52,6 +53,7 @@ export class BrowserKey implements Signer {
         privateKey,
       );
     } catch (error) {
+      if (error instanceof SmtError) throw error;
       throw new SmtError(
         "not_available",
         `this browser cannot make or store an Ed25519 key: ${error}`,
@@ -76,12 +78,14 @@ export class BrowserKey implements Signer {
  */
 async function storeIfAbsent(name: string, fresh: CryptoKeyPair): Promise<CryptoKeyPair> {
   const database = await new Promise<IDBDatabase>((resolve, reject) => {
-    const opening = indexedDB.open(DATABASE, 1);
+    // Without a number, this creates version 1, or opens whichever version exists.
+    const opening = indexedDB.open(DATABASE);
     opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
     opening.onsuccess = () => resolve(opening.result);
     opening.onerror = () => reject(opening.error);
   });
   return new Promise<CryptoKeyPair>((resolve, reject) => {
+    checkVersion(`this browser's database "${DATABASE}"`, database.version);
     const transaction = database.transaction(STORE, "readwrite", { durability: "strict" });
     const store = transaction.objectStore(STORE);
     const stored = store.get(name);

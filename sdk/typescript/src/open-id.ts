@@ -4,7 +4,11 @@
 // continues it, also after a reload or in another tab. The command line does the same with files.
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Terms } from "./payment.js";
+import { readItem } from "./stored.js";
 import { termsDigest } from "./wallet-request.js";
+
+/** An item is the id, with a mark once it has had a second attempt. */
+const FORM = /^[0-9a-f-]{32,36}( repeated)?$/i;
 
 /** The open ids of a page whose browser blocks storage. They last until the page is closed. */
 const unstored = new Map<string, string | undefined>();
@@ -41,11 +45,7 @@ export class OpenId {
   }
 
   #read(): string | undefined {
-    try {
-      return localStorage.getItem(this.#name) ?? unstored.get(this.#name);
-    } catch {
-      return unstored.get(this.#name);
-    }
+    return readItem(this.#name, FORM) ?? unstored.get(this.#name);
   }
 
   #write(item: string | undefined): void {

@@ -3,6 +3,7 @@
 import { bytesToNumberLE } from "@noble/curves/utils.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { SmtError } from "./error.js";
+import { checkVersion } from "./stored.js";
 
 /** Throws `bad_proof` unless the condition holds. */
 export function need(holds: unknown, why: string): asserts holds {
@@ -39,10 +40,7 @@ export function contentOf(bytes: Uint8Array, mark: "gens" | "rcpt" | "hist" | "v
   const reader = new Reader(bytes);
   const [found, version] = [String.fromCharCode(...reader.take(4)), reader.number(1)];
   need(found === mark && version > 0, "its first bytes are wrong");
-  need(
-    version === 1,
-    `it has format version ${version}, but this release reads version 1: install a newer release`,
-  );
+  checkVersion("it", version, "bad_proof");
   return bytes.subarray(reader.at);
 }
 

@@ -46,6 +46,14 @@ test(
           Uint8Array.from(first.publicKey),
         ),
       );
+
+      const later = await profile.newPage();
+      await later.goto(tabs[0]!.url());
+      await Promise.all(tabs.map((tab) => tab.close()));
+      await later.evaluate(
+        `new Promise((done) => (indexedDB.open("smt keys", 2).onsuccess = done))`,
+      );
+      await assert.rejects(later.evaluate(USE), /"smt keys" has format version 2.*newer release/);
     });
   },
 );

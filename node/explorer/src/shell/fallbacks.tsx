@@ -2,6 +2,7 @@
 import { Compass } from "lucide";
 import { type ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary } from "preact/hooks";
+import { SmtError } from "../../../../sdk/typescript/src/index.js";
 import { Card, Empty, Foreign, Notice, Page } from "../ui.js";
 
 /** Renders a "not found" page. `children` explains what does not exist. */
@@ -42,10 +43,11 @@ export function Boundary({ children }: { children: ComponentChildren }) {
     return () => removeEventListener("hashchange", retry);
   }, [error]);
   if (!error) return <>{children}</>;
+  const isStored = error instanceof SmtError && error.is("newer_version", "damaged");
   return (
     <Page title="This view has failed" actions={<button onClick={retry}>Try again</button>}>
       <Notice tone="bad">
-        The node may have sent a malformed reply.{" "}
+        {isStored ? "Stored data cannot be read." : "The node may have sent a malformed reply."}{" "}
         <code>
           <Foreign text={String(error)} />
         </code>

@@ -3,14 +3,14 @@
 //
 // There is one pin for the page's origin, whichever node the page connects to, and no URL parameter
 // can set it. Without these rules, an attacker's link could make a fake network appear verified.
-import { preset, readStored } from "../net.js";
+import { preset } from "../net.js";
 import { Signal, useSignal } from "../signal.js";
+import { PIN, readPin, writePin } from "../stored.js";
 
-const STORAGE_KEY = "smt genesis";
 const changes = new Signal(0);
 
 /** Returns the hash that the user has pinned in this browser, if any. */
-export const ownPin = () => readStored(STORAGE_KEY);
+export const ownPin = readPin;
 
 /** Returns the pin in effect: the user's own, or else a default that is set in `index.html`. */
 export const pinned = () => ownPin() ?? preset("smt-genesis")?.toLowerCase();
@@ -24,7 +24,7 @@ export const pinChanges = () => changes.value;
 const changed = () => changes.set(changes.value + 1);
 
 // This event reports changes by other tabs. A null key means that the storage was cleared.
-addEventListener("storage", ({ key }) => (key === STORAGE_KEY || key === null) && changed());
+addEventListener("storage", ({ key }) => (key === PIN || key === null) && changed());
 
 /**
  * Pins `hash`, or removes the user's pin if `hash` is `undefined`. Asks the user for confirmation
@@ -37,8 +37,7 @@ export function pin(hash: string | undefined): void {
     !confirm("Replace the pinned genesis hash? This page will then verify another network.")
   )
     return;
-  if (hash) localStorage.setItem(STORAGE_KEY, hash);
-  else localStorage.removeItem(STORAGE_KEY);
+  writePin(hash);
   changed();
 }
 

@@ -35,8 +35,9 @@ import {
   provenEntry,
 } from "../../../../sdk/typescript/src/proof.js";
 import { bytesOf, contentOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
-import { connection, readStored } from "../net.js";
+import { connection } from "../net.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
+import { readHandOvers, writeHandOvers } from "../stored.js";
 
 export interface CheckResult<T> {
   value: T;
@@ -53,25 +54,15 @@ interface Proof extends SignedHeader {
 
 const OUTCOME_WAIT_MS = 5000;
 
-const storageKey = ({ hash }: Network, shard: number) => `smt hand-overs ${hash} ${shard}`;
-
 /**
  * Adds the hand-overs that this browser has stored to `network.succession(shard)`, and stores any
  * that are new. So a replaced committee is not trusted again after a reload.
  */
 function syncHandOvers(network: Network, shard: number): void {
-  const [name, succession] = [storageKey(network, shard), network.succession(shard)];
-  const stored = readStored(name)?.split(" ") ?? [];
-  succession.follow(stored.map((hex) => whole(hex, readHandOver)));
-  if (succession.handOvers.length <= stored.length) return;
-  try {
-    localStorage.setItem(
-      name,
-      succession.handOvers.map(({ bytes }) => bytesToHex(bytes)).join(" "),
-    );
-  } catch {
-    // If the browser blocks storage, the hand-overs last as long as the page.
-  }
+  const succession = network.succession(shard);
+  succession.follow(readHandOvers(network.hash, shard).map((hex) => whole(hex, readHandOver)));
+  const all = succession.handOvers.map(({ bytes }) => bytesToHex(bytes));
+  writeHandOvers(network.hash, shard, all);
 }
 
 /** Updates the shard's list of committees, from this browser's storage and then from the node. */

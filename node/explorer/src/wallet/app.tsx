@@ -20,15 +20,17 @@ import { isOfEndpoint } from "../../../../sdk/typescript/src/error.js";
 import { asError, preset, useAsked } from "../net.js";
 import { Boundary } from "../shell/fallbacks.js";
 import { Signal, useSignal } from "../signal.js";
+import { readAssets, readPin } from "../stored.js";
 import { Badge, foreign, Id, LinksContext, Loading, NetworkContext, Notice, Page } from "../ui.js";
 import { useNetwork } from "../verify.js";
 import { AccountContext } from "./account.js";
 import { AddAsset, Approval, Connect, type Sender } from "./approval.js";
+import { assetList } from "./asset.js";
 import { Home, Send } from "./home.js";
 import { type Plan, planOf } from "./plan.js";
 import { Setup } from "./setup.js";
 import { awaitSite, isNamed, type Site } from "./site.js";
-import { vault, watchVault } from "./vault.js";
+import { loadVault, vault } from "./vault.js";
 
 interface Question {
   /** Differs for each question, so that none inherits the passphrase that was typed for another. */
@@ -163,17 +165,32 @@ function App({ isForSite }: { isForSite: boolean }) {
   );
 }
 
+/** Loads what this browser has stored. Returns the reason if the wallet must not run with it. */
+function loadStored(): string | undefined {
+  try {
+    // This throws if the browser blocks storage.
+    void localStorage.length;
+    loadVault();
+    readPin();
+    assetList.set(readAssets());
+    return undefined;
+  } catch (error) {
+    return error instanceof SmtError
+      ? `This wallet cannot start, because ${error.message}. Nothing was changed, so keep this site's data.`
+      : "This wallet needs to store data, which this browser does not allow.";
+  }
+}
+
 /** Starts the wallet, and returns its view, or the reason why it must not run. */
 function start() {
   // A site could hide a frame, and make the user's clicks land in it.
   if (top !== self) return <Problem>This wallet does not run inside another page.</Problem>;
   if (!isSecureContext) return <Problem>This wallet runs only at an https:// address.</Problem>;
   if (!preset("smt-genesis")) return <Problem>This copy of the wallet names no network.</Problem>;
-  try {
-    watchVault();
-  } catch {
-    return <Problem>This wallet needs to store data, which this browser does not allow.</Problem>;
-  }
+  const problem = loadStored();
+  if (problem) return <Problem>{problem}</Problem>;
+  // Another tab may run a later release. A reload then fetches that release, or shows the reason.
+  addEventListener("storage", () => loadStored() && location.reload());
   const isForSite = location.hash === "#site";
   if (isForSite && !window.opener)
     return (

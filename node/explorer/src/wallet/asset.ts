@@ -13,8 +13,9 @@ import {
   SmtError,
   t,
 } from "../../../../sdk/typescript/src/index.js";
-import { connection, readStored } from "../net.js";
+import { connection } from "../net.js";
 import { Signal } from "../signal.js";
+import { readAssets, writeAsset } from "../stored.js";
 import { grouped, moneyText } from "../ui.js";
 import { checkProgram } from "../verify/program.js";
 import { checkEntry } from "../verify/signed.js";
@@ -160,15 +161,10 @@ export function inscriptionsOf(asset: Asset, holder: string, range: PageRange) {
 export const contentOf = ({ address }: Asset, number: bigint): Promise<Uint8Array> =>
   new SharedObject(connection, address).ask(CONTENT, t.tuple(t.u64), [number], t.bytes);
 
-const STORAGE_KEY = "smt assets";
-const storedList = () => readStored(STORAGE_KEY)?.split(" ").filter(Boolean) ?? [];
-
 /** The addresses in the user's list, which all tabs share. */
-export const assetList = new Signal(storedList());
-addEventListener("storage", ({ key }) => key === STORAGE_KEY && assetList.set(storedList()));
+export const assetList = new Signal<string[]>([]);
 
 export function setListed(address: string, isListed: boolean): void {
-  const others = storedList().filter((listed) => listed !== address);
-  localStorage.setItem(STORAGE_KEY, [...others, ...(isListed ? [address] : [])].join(" "));
-  assetList.set(storedList());
+  writeAsset(address, isListed);
+  assetList.set(readAssets());
 }

@@ -10,6 +10,7 @@ import { bytesToHex, concatBytes, hexToBytes, randomBytes } from "@noble/hashes/
 import { generateMnemonic, mnemonicToSeedSync, validateMnemonic } from "@scure/bip39";
 import { wordlist } from "@scure/bip39/wordlists/english.js";
 import { Key } from "../../../../sdk/typescript/src/index.js";
+import { fieldsOf, readItem } from "../../../../sdk/typescript/src/stored.js";
 import { Signal } from "../signal.js";
 
 /** The stored wallet. Bytes are in hex. */
@@ -33,18 +34,23 @@ export const PASSPHRASE_LENGTH_MIN = 8;
 const bytes = (hex: string) => Uint8Array.from(hexToBytes(hex));
 const utf8 = (text: string) => new TextEncoder().encode(text);
 
-/** Reads the stored wallet. Throws if the browser blocks storage. */
-const stored = (): Vault | undefined => JSON.parse(localStorage.getItem(STORAGE_KEY)!) ?? undefined;
+function isVault(text: string): boolean {
+  const { version, publicKey, salt, nonce, phrase } = fieldsOf(text);
+  const fields = [version, publicKey, salt, nonce, phrase].join(" ");
+  return /^1 [0-9a-f]{64} [0-9a-f]{32} [0-9a-f]{24} ([0-9a-f]{2})+$/.test(fields);
+}
 
-/** The stored wallet, which all tabs share. `watchVault` keeps it up to date. */
+/** Reads the stored wallet. Throws if it is damaged or has a later version. */
+function stored(): Vault | undefined {
+  const text = readItem(STORAGE_KEY, { test: isVault });
+  return text === undefined ? undefined : (JSON.parse(text) as Vault);
+}
+
+/** The stored wallet, which all tabs share. `loadVault` brings it up to date. */
 export const vault = new Signal<Vault | undefined>(undefined);
 
-export function watchVault(): void {
-  vault.set(stored());
-  addEventListener(
-    "storage",
-    () => stored()?.phrase !== vault.value?.phrase && vault.set(stored()),
-  );
+export function loadVault(): void {
+  if (stored()?.phrase !== vault.value?.phrase) vault.set(stored());
 }
 
 export const newPhrase = () => generateMnemonic(wordlist, 256);

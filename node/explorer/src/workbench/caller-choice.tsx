@@ -3,6 +3,7 @@
 import { KeyRound } from "lucide";
 import { useRef } from "preact/hooks";
 import { Key } from "../../../../sdk/typescript/src/index.js";
+import { checkVersion, versionOf } from "../../../../sdk/typescript/src/stored.js";
 import { Address, Card, foreign, Icon, useAction } from "../ui.js";
 import { type Caller, type Callers } from "./callers.js";
 import { Switch } from "./switch.js";
@@ -40,6 +41,7 @@ export function CallerChoice({
     const secret = await file.slice(0, KEY_FILE_BYTES_MAX).text();
     // Reset the input, or choosing the same file again would fire no `change` event.
     picker.current!.value = "";
+    checkVersion(file.name, versionOf(secret));
     add(file.name, Key.import(secret.trim()));
   };
   return (
