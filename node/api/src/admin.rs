@@ -7,36 +7,25 @@
 //! `Authorization: Bearer …`, and never appears on a command line.
 
 use serde::Deserialize;
-use smt_base::durable;
+use smt_base::version::{Format, FormatError, optional};
+use std::fmt;
 use std::path::{Path, PathBuf};
-use std::{fmt, io};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// Name of the file in the state directory.
 pub const FILE: &str = "admin.toml";
-const BYTES_MAX: usize = 1024;
+const FORMAT: Format = Format::new("admin file", 1);
 
 /// Why the file cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AdminError {
-    /// The file or its directory cannot be accessed.
-    #[error("{operation} {}", file.display())]
-    Io {
-        /// What failed.
-        operation: &'static str,
-        /// The file.
-        file: PathBuf,
-        /// The cause.
-        #[source]
-        source: io::Error,
-    },
+    /// The file cannot be read or written.
+    #[error(transparent)]
+    File(#[from] FormatError),
     /// The file does not exist.
     #[error("{} does not exist: no node is running with this state directory", .0.display())]
     Missing(PathBuf),
-    /// The file's content cannot be parsed.
-    #[error("{} is damaged; restart the node to write it anew", .0.display())]
-    Malformed(PathBuf),
     /// The operating system could not provide random bytes for the token.
     #[error("cannot get random bytes from the system: {0}")]
     Random(getrandom::Error),
@@ -69,17 +58,12 @@ impl Admin {
         let mut secret = Zeroizing::new([0u8; 32]);
         getrandom::fill(secret.as_mut()).map_err(AdminError::Random)?;
         let admin = Admin { rpc, token: hex::encode(secret.as_slice()) };
-        let file = state.join(FILE);
         let text = Zeroizing::new(format!(
             "# Written by the running node at each start. The token permits admin_* methods.\nrpc \
              = \"{}\"\ntoken = \"{}\"\n",
             admin.rpc, admin.token
         ));
-        durable::replace(&file, text.as_bytes()).map_err(|source| AdminError::Io {
-            operation: "writing",
-            file,
-            source,
-        })?;
+        FORMAT.replace(&state.join(FILE), text.as_bytes())?;
         Ok(admin)
     }
 
@@ -89,16 +73,7 @@ impl Admin {
     /// [`AdminError`].
     pub fn read(state: &Path) -> Result<Admin, AdminError> {
         let file = state.join(FILE);
-        let bytes = match durable::read(&file, BYTES_MAX) {
-            Ok(bytes) => Zeroizing::new(bytes),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Err(AdminError::Missing(file));
-            }
-            Err(source) => return Err(AdminError::Io { operation: "reading", file, source }),
-        };
-        // Drop the parser's message: it may quote the token.
-        let text = std::str::from_utf8(&bytes).ok();
-        text.and_then(|text| toml::from_str(text).ok()).ok_or(AdminError::Malformed(file))
+        optional(FORMAT.toml(&file))?.ok_or(AdminError::Missing(file))
     }
 
     /// Returns whether `bytes` equal the token. The comparison takes constant time.

@@ -14,6 +14,7 @@
 
 use crate::durable::MOUNTED_SECRETS;
 use crate::host::{is_host, is_origin, network};
+use crate::version::{Format, FormatError};
 use figment::providers::Serialized;
 use figment::value::{Dict, Map, Value};
 use figment::{Figment, Metadata, Profile, Provider};
@@ -22,9 +23,9 @@ use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-const FILE_BYTES_MAX: u64 = 1 << 20;
+const FORMAT: Format = Format::new("configuration file", 1);
 
 const PREFIX: &str = "SMT_";
 
@@ -63,29 +64,9 @@ impl Broken {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ConfigError {
-    /// The file cannot be read.
-    #[error("cannot read the configuration file {}", file.display())]
-    Read {
-        /// The file.
-        file: PathBuf,
-        /// The cause.
-        #[source]
-        source: std::io::Error,
-    },
-    /// The file is too long.
-    #[error("the configuration file {} has more than {FILE_BYTES_MAX} bytes", file.display())]
-    TooLong {
-        /// The file.
-        file: PathBuf,
-    },
-    /// The file is not TOML.
-    #[error("the configuration file {} is not TOML: {detail}", file.display())]
-    Syntax {
-        /// The file.
-        file: PathBuf,
-        /// The position and the cause.
-        detail: String,
-    },
+    /// The file cannot be read, or is not TOML.
+    #[error(transparent)]
+    File(#[from] FormatError),
     /// An unknown key, probably a typo.
     #[error(
         "unknown key `{key}` in {origin}; known keys: {}{}",
@@ -318,18 +299,9 @@ fn read_file(
     file: &Path,
     known: &BTreeMap<String, serde_json::Value>,
 ) -> Result<Layer, ConfigError> {
-    use std::io::Read as _;
-    let failed = |source| ConfigError::Read { file: file.to_owned(), source };
-    let syntax = |detail: String| ConfigError::Syntax { file: file.to_owned(), detail };
-    let mut bytes = Vec::new();
-    let opened = std::fs::File::open(file).map_err(failed)?;
-    let length =
-        opened.take(FILE_BYTES_MAX.saturating_add(1)).read_to_end(&mut bytes).map_err(failed)?;
-    if u64::try_from(length).unwrap_or(u64::MAX) > FILE_BYTES_MAX {
-        return Err(ConfigError::TooLong { file: file.to_owned() });
-    }
-    let text = crate::text::decode(&bytes).map_err(|error| syntax(error.to_string()))?;
-    let table: toml::Table = toml::from_str(text).map_err(|error| syntax(error.to_string()))?;
+    let mut table: toml::Table = FORMAT.toml(file)?;
+    // The file may state its version, which is no setting.
+    table.retain(|name, value| name != "version" || !value.is_integer());
     let origin = format!("file {}", file.display());
     for (name, value) in &table {
         let paths: Vec<String> = match value {
@@ -356,7 +328,7 @@ fn read_file(
             });
         }
     }
-    let values = Value::serialize(&table).map_err(|error| syntax(error.to_string()))?;
+    let values = Value::serialize(&table).map_err(|error| FORMAT.invalid(file, error))?;
     let mut values = values.into_dict().unwrap_or_default();
     parse_sizes(&mut values, &origin)?;
     Ok(Layer { origin, values })

@@ -143,6 +143,33 @@ pub fn read_from(source: impl Read, max: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// Returns whether `error` means that a path does not exist.
+#[must_use]
+pub fn is_absent(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
+}
+
+/// Returns the sorted paths in a directory, without hidden and temporary files. A directory that
+/// does not exist is empty.
+///
+/// # Errors
+/// Any other error of the file system, because a directory that cannot be read is not empty.
+pub fn list(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut paths = match fs::read_dir(dir) {
+        Err(error) if is_absent(&error) => Vec::new(),
+        entries => entries?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?,
+    };
+    paths.retain(|path| !name_of(path).starts_with('.'));
+    paths.sort();
+    Ok(paths)
+}
+
+/// Returns the last part of a path, or an empty text if that is not UTF-8.
+#[must_use]
+pub fn name_of(path: &Path) -> &str {
+    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
+}
+
 /// The name of an environment variable. If it is `true`, the node accepts secret files that other
 /// users can read. Containers mount secrets with such permissions on a read-only file system, so
 /// the operator cannot fix them with `chmod`.

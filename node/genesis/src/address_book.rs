@@ -11,19 +11,18 @@
 use crate::Name;
 use serde::{Deserialize, Serialize};
 use smt_base::host::{is_host, is_place};
+use smt_base::version::{Format, FormatError};
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::net::{IpAddr, SocketAddr};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::str::FromStr;
-use std::{fmt, io};
 
-const VERSION: u32 = 1;
-
-/// The maximum size of an address book, in bytes. An entry takes about 200 bytes.
-const BYTES_MAX: usize = 256 << 20;
+/// An entry takes about 200 bytes.
+const FORMAT: Format = Format::new("address book", 1).up_to(256 << 20);
 
 /// A replica's address for peers, in the human-readable form `MACHINE:PORT`. The replica serves
 /// JSON-RPC on the next higher port.
@@ -172,25 +171,8 @@ pub struct AddressBook {
 #[non_exhaustive]
 pub enum BookError {
     /// The file cannot be read.
-    #[error("cannot read the address book {}", file.display())]
-    Read {
-        /// The file.
-        file: PathBuf,
-        /// The cause.
-        #[source]
-        source: io::Error,
-    },
-    /// The file's content is invalid.
-    #[error("{} is no address book: {detail}", file.display())]
-    Malformed {
-        /// The file.
-        file: PathBuf,
-        /// What is wrong.
-        detail: String,
-    },
-    /// The file has a format version that this release cannot read.
     #[error(transparent)]
-    Version(#[from] smt_base::version::Unsupported),
+    File(#[from] FormatError),
     /// The book lacks a replica that is in the genesis.
     #[error("the address book has no replica {0}, which is in the genesis")]
     Missing(NodeId),
@@ -234,7 +216,7 @@ impl AddressBook {
             rpc: listed.rpc.to_string(),
         };
         let file = File {
-            version: VERSION,
+            version: FORMAT.version,
             genesis_hash: self.genesis_hash.to_hex(),
             development: self.development,
             replica: self.places.iter().map(entry).collect(),
@@ -248,17 +230,7 @@ impl AddressBook {
     /// # Errors
     /// [`BookError`].
     pub fn read(file: &Path) -> Result<AddressBook, BookError> {
-        let failed = |source| BookError::Read { file: file.to_owned(), source };
-        let malformed = |detail: String| BookError::Malformed { file: file.to_owned(), detail };
-        let bytes = smt_base::durable::read(file, BYTES_MAX).map_err(failed)?;
-        let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
-        let table: toml::Table =
-            toml::from_str(text).map_err(|error| malformed(error.to_string()))?;
-        // Check the version before the fields, so that another format is reported as such.
-        smt_base::version::check_toml(file, &bytes, VERSION)?;
-        let parsed: File =
-            table.try_into().map_err(|error: toml::de::Error| malformed(error.to_string()))?;
-        AddressBook::parse(&parsed).map_err(malformed)
+        Ok(AddressBook::parse(&FORMAT.toml(file)?).map_err(|why| FORMAT.invalid(file, why))?)
     }
 
     /// Validates the file's fields and converts them into an address book. No replica and no peer

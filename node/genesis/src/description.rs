@@ -11,18 +11,17 @@ use crate::operator::{Operator, OperatorError};
 use crate::shape::{Shape, check_size};
 use serde::Deserialize;
 use smt_base::durable;
-use smt_base::text::decode;
+use smt_base::version::{Format, FormatError};
 use smt_restart::Choices;
 use smt_types::address::AddressError;
 use smt_types::genesis::MAX_SEATS;
 use smt_types::genesis::{NamedPool, VERIFYING_KEY_BYTES, VerifyingKeys};
 use smt_types::{Access, Address, Amount, Currency, Digest, NetworkKind, ShardAddress};
 use std::collections::BTreeMap;
-use std::io;
 use std::path::{Path, PathBuf};
 
 /// A description of this size cannot list more accounts than a genesis can hold.
-const BYTES_MAX: usize = 64 << 20;
+const FORMAT: Format = Format::new("description", 1).up_to(64 << 20);
 
 /// The default number of replicas per shard. Four is the smallest committee that tolerates a
 /// Byzantine member.
@@ -72,8 +71,8 @@ pub struct Description {
 #[non_exhaustive]
 pub enum DescriptionError {
     /// The description, or a verifying key that it names, cannot be read.
-    #[error("cannot read the {0} {file}", file = .1.display())]
-    Read(&'static str, PathBuf, #[source] io::Error),
+    #[error(transparent)]
+    File(#[from] FormatError),
     /// A file's content is invalid.
     #[error("{file}: {1}", file = .0.display())]
     Invalid(PathBuf, String),
@@ -85,6 +84,8 @@ pub enum DescriptionError {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
+    #[serde(rename = "version")]
+    _version: Option<u32>,
     name: Name,
     kind: String,
     shards: u16,
@@ -146,10 +147,8 @@ impl Description {
     /// # Errors
     /// [`DescriptionError`].
     pub fn read(path: &Path) -> Result<Description, DescriptionError> {
-        let bytes = durable::read(path, BYTES_MAX)
-            .map_err(|e| DescriptionError::Read("description", path.into(), e))?;
         let invalid = |detail| DescriptionError::Invalid(path.to_owned(), detail);
-        let file = File::parse(&bytes).map_err(invalid)?;
+        let file: File = FORMAT.toml(path)?;
         let mut description = file.check().map_err(invalid)?;
         for name in &file.operators {
             let path = path.with_file_name(name);
@@ -171,22 +170,6 @@ impl Description {
 }
 
 impl File {
-    fn parse(bytes: &[u8]) -> Result<File, String> {
-        let text = decode(bytes).map_err(|error| error.to_string())?;
-        // Report only the line number and the message. The full error quotes the line, which would
-        // leak a secret if a key file was passed by mistake.
-        toml::from_str(text).map_err(|error: toml::de::Error| {
-            let before = error
-                .span()
-                .and_then(|span| text.get(..span.start))
-                .filter(|before| !before.is_empty());
-            let line = before
-                .map(|before| format!("line {}: ", before.split('\n').count()))
-                .unwrap_or_default();
-            line + &error.message().replace(char::is_control, " ")
-        })
-    }
-
     /// Validates the fields. The operators, verifying keys and pool are left empty, because the
     /// caller reads them from separate files.
     fn check(&self) -> Result<Description, String> {
@@ -414,7 +397,7 @@ fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> 
 fn read_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], DescriptionError> {
     let bytes = durable::read(file, VERIFYING_KEY_BYTES);
     let bytes =
-        bytes.map_err(|error| DescriptionError::Read("verifying key", file.to_owned(), error))?;
+        bytes.map_err(|error| FormatError::Read("verifying key", file.to_owned(), error))?;
     bytes.try_into().map_err(|bytes: Vec<u8>| {
         let detail = format!(
             "it has {} bytes instead of {VERIFYING_KEY_BYTES}, so it is no verifying key",

@@ -10,17 +10,18 @@
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use serde::Deserialize;
-use smt_base::durable::{self, MOUNTED_SECRETS};
+use smt_base::durable;
+use smt_base::version::{Format, FormatError};
 use smt_types::crypto::SecretKey;
 use smt_types::message::NodeId;
 use smt_types::{Digest, ReplicaIndex, ShardAddress};
 use std::fmt::Write as _;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
-const VERSION: u32 = 1;
+const FORMAT: Format = Format::new("key file", 1).secret();
 
+/// The most that this release writes into a file.
 const BYTES_MAX: usize = 4096;
 
 /// The content of a key file.
@@ -38,44 +39,6 @@ pub struct KeyFile {
     pub seeds: ReplicaSeeds,
     /// In a development network, the seed of the account from which this replica's faucet pays.
     pub faucet: Option<Zeroizing<[u8; 32]>>,
-}
-
-/// Why a key file cannot be used. Messages never contain secrets.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum KeyFileError {
-    /// An error of the file system.
-    #[error("{operation} the key file {}", file.display())]
-    Io {
-        /// What failed.
-        operation: &'static str,
-        /// The file.
-        file: PathBuf,
-        /// The cause.
-        #[source]
-        source: io::Error,
-    },
-    /// Other users can read the file.
-    #[error(
-        "others can read the key file {0}; run: chmod 600 {0}. If it is mounted read-only, set \
-         {MOUNTED_SECRETS}=true",
-        file.display()
-    )]
-    TooOpen {
-        /// The file.
-        file: PathBuf,
-    },
-    /// The file's content is invalid.
-    #[error("{} is no key file: {detail}", file.display())]
-    Malformed {
-        /// The file.
-        file: PathBuf,
-        /// What is wrong.
-        detail: String,
-    },
-    /// The file has a format version that this release cannot read.
-    #[error(transparent)]
-    Version(#[from] smt_base::version::Unsupported),
 }
 
 #[derive(Deserialize, Zeroize, ZeroizeOnDrop)]
@@ -115,15 +78,13 @@ impl KeyFile {
     /// Writes the keys to a new file that only its owner can read.
     ///
     /// # Errors
-    /// [`KeyFileError::Io`] if the file already exists or cannot be written.
-    pub fn create(&self, file: &Path) -> Result<(), KeyFileError> {
-        let failed =
-            |source| KeyFileError::Io { operation: "writing", file: file.to_owned(), source };
+    /// The file already exists or cannot be written.
+    pub fn create(&self, file: &Path) -> Result<(), FormatError> {
         // Development keys can be derived again from the network's seed, so their file needs no
         // sync.
         let is_derived = self.development && self.joins.is_none();
         let create = if is_derived { durable::create_unsynced } else { durable::create };
-        create(file, self.text().as_bytes()).map_err(failed)
+        create(file, self.text().as_bytes()).map_err(FORMAT.unwritable(file))
     }
 
     fn text(&self) -> Zeroizing<String> {
@@ -142,7 +103,7 @@ impl KeyFile {
                 "# INSECURE: keys of a development network. Anybody can derive them from its seed."
             ));
         }
-        line(format_args!("version = {VERSION}"));
+        line(format_args!("version = {}", FORMAT.version));
         line(format_args!("development = {development}"));
         if let Some(genesis_hash) = joins {
             line(format_args!("joins = \"{}\"", genesis_hash.to_hex()));
@@ -164,21 +125,10 @@ impl KeyFile {
     /// Reads and validates a key file. Refuses a file to which other users have access.
     ///
     /// # Errors
-    /// [`KeyFileError`].
-    pub fn read(file: &Path) -> Result<KeyFile, KeyFileError> {
-        let failed =
-            |source| KeyFileError::Io { operation: "reading", file: file.to_owned(), source };
-        if durable::foreign_mode(file).map_err(failed)? != 0 {
-            return Err(KeyFileError::TooOpen { file: file.to_owned() });
-        }
-        let bytes = Zeroizing::new(durable::read(file, BYTES_MAX).map_err(failed)?);
-        let malformed = |detail: String| KeyFileError::Malformed { file: file.to_owned(), detail };
-        let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
-        smt_base::version::check_toml(file, &bytes, VERSION)?;
-        // Report only the message. The full error quotes the offending line, which may hold a
-        // secret.
-        let fields: Fields =
-            toml::from_str(text).map_err(|error| malformed(error.message().to_owned()))?;
+    /// [`FormatError`].
+    pub fn read(file: &Path) -> Result<KeyFile, FormatError> {
+        let fields: Fields = FORMAT.toml(file)?;
+        let malformed = |detail: String| FORMAT.invalid(file, detail);
         let seed = |name: &str, text: &str| {
             let mut bytes = Zeroizing::new([0u8; 32]);
             match hex::decode_to_slice(smt_base::text::without_0x(text), bytes.as_mut()) {
@@ -245,10 +195,7 @@ mod tests {
         assert_eq!(*read.seeds.ed25519, *written.seeds.ed25519);
         assert_eq!(*read.seeds.babyjubjub, *written.seeds.babyjubjub);
         assert_eq!(read.faucet.as_deref(), written.faucet.as_deref());
-        assert!(matches!(
-            written.create(&file),
-            Err(KeyFileError::Io { operation: "writing", .. })
-        ));
+        assert!(matches!(written.create(&file), Err(FormatError::Exists(_))));
         assert!(fs::read_to_string(&file).unwrap().contains("INSECURE"));
         fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
         let error = KeyFile::read(&file).err().unwrap();
@@ -266,7 +213,7 @@ mod tests {
             ("replica = 2", "replica = 300", "300"),
             ("replica = 2", "", "lacks the shard or the replica"),
             ("ed25519 = \"", "ed25519 = \"0", "ed25519 is not 64 hex digits"),
-            ("ed25519 = \"", "ed25519 = ", "no key file"),
+            ("ed25519 = \"", "ed25519 = ", "not a valid key file"),
             ("identity", "identitty", "identitty"),
         ]
         .into_iter()

@@ -12,16 +12,13 @@ use crate::Name;
 use crate::address_book::Host;
 use crate::keys::ReplicaSecrets;
 use serde::{Deserialize, Serialize};
-use smt_base::durable;
-use smt_base::text::decode;
+use smt_base::version::{Format, FormatError};
 use smt_gossip::{PeerId, SpawnError};
 use smt_types::hash::{self, Domain};
 use smt_types::{Canonical as _, Digest, ReplicaKeys, Signature, Signer as _};
-use std::io;
 use std::path::{Path, PathBuf};
-use zeroize::Zeroizing;
 
-const VERSION: u32 = 1;
+const FORMAT: Format = Format::new("operator file", 1).up_to(BYTES_MAX);
 
 /// The maximum number of replicas in one file, which is enough for all seats of the largest
 /// network.
@@ -55,8 +52,8 @@ pub struct Operator {
 #[non_exhaustive]
 pub enum OperatorError {
     /// The file cannot be read.
-    #[error("cannot read the operator file {}", .0.display())]
-    Read(PathBuf, #[source] io::Error),
+    #[error(transparent)]
+    File(#[from] FormatError),
     /// The file's content is invalid.
     #[error("{file} is no operator file, or it has been changed: {1}", file = .0.display())]
     Malformed(PathBuf, String),
@@ -130,7 +127,7 @@ impl Operator {
         // longer.
         hash::hash_of(
             Domain::Possession,
-            &("operator file", VERSION, self.name.to_string(), offers.collect::<Vec<_>>()),
+            &("operator file", FORMAT.version, self.name.to_string(), offers.collect::<Vec<_>>()),
         )
     }
 
@@ -145,8 +142,9 @@ impl Operator {
         };
         let replica = self.offers.iter().zip(&self.signatures).map(entry).collect();
         // Serialising numbers and strings as TOML cannot fail.
-        let text = toml::to_string(&File { version: VERSION, name: self.name.clone(), replica })
-            .unwrap_or_default();
+        let text =
+            toml::to_string(&File { version: FORMAT.version, name: self.name.clone(), replica })
+                .unwrap_or_default();
         format!(
             "# An operator file, for `smt-node genesis build`. It holds no secret. It is signed, \
              so do not edit it.\n{text}"
@@ -159,12 +157,12 @@ impl Operator {
     /// # Errors
     /// [`OperatorError`].
     pub fn read(file: &Path) -> Result<Operator, OperatorError> {
-        // Wipe the bytes afterwards, in case a secret key file was passed by mistake.
-        let bytes = Zeroizing::new(
-            durable::read(file, BYTES_MAX).map_err(|e| OperatorError::Read(file.to_owned(), e))?,
-        );
-        let operator = Operator::parse(&bytes)
-            .map_err(|detail| OperatorError::Malformed(file.to_owned(), detail))?;
+        let parsed = match FORMAT.toml(file) {
+            Err(FormatError::Invalid(_, _, detail)) => Err(detail),
+            table => Operator::parse(table?),
+        };
+        let operator =
+            parsed.map_err(|detail| OperatorError::Malformed(file.to_owned(), detail))?;
         let digest = operator.digest();
         let is_signed = |(Offer { keys, .. }, signature): (&Offer, &Signature)| {
             keys.ed25519.verify(digest.as_bytes(), signature) && keys.are_possessed()
@@ -176,27 +174,14 @@ impl Operator {
     }
 
     /// Parses an operator file without verifying its signatures.
-    fn parse(bytes: &[u8]) -> Result<Operator, String> {
-        let text = decode(bytes).map_err(|error| error.to_string())?;
-        // Report only the message, because the full error quotes a line of the file. Strip control
-        // characters, because the file comes from a stranger.
-        let message = |error: toml::de::Error| error.message().replace(char::is_control, " ");
-        let table: toml::Table = toml::from_str(text).map_err(message)?;
+    fn parse(table: toml::Table) -> Result<Operator, String> {
         if table.contains_key("ed25519") {
             return Err("it is a secret key file, which must not leave its machine. Send \
                         NAME.operator instead"
                 .to_owned());
         }
-        if let Some(found) = table
-            .get("version")
-            .and_then(toml::Value::as_integer)
-            .filter(|v| *v != i64::from(VERSION))
-        {
-            return Err(format!(
-                "it has version {found}, but this release reads version {VERSION}: install a \
-                 newer release"
-            ));
-        }
+        // Strip control characters, because the file comes from a stranger.
+        let message = |error: toml::de::Error| error.message().replace(char::is_control, " ");
         let File { name, replica, .. } = table.try_into().map_err(message)?;
         if !(1..=SEATS_MAX).contains(&replica.len()) {
             return Err(format!("it has {} replicas instead of 1 to {SEATS_MAX}", replica.len()));

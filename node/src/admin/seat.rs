@@ -139,7 +139,7 @@ impl Withdraw {
             (Some(fingerprint), _) => Name::Seat(fingerprint),
             (None, Some(rules)) => Name::Rules(Rules(rules)),
             (None, None) => {
-                node.approved_budgets().context("you have no open approval of budgets")?
+                node.approved_budgets()?.context("you have no open approval of budgets")?
             }
         };
         print(&node.withdraw(name)?)

@@ -11,7 +11,6 @@ use super::cli::Dev;
 use super::inspect;
 use crate::wallet::choice::Choice;
 use network::Network;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{ByAddress, Faucet, OperationsQuery, TIMEOUT_MS_MAX, WaitFor};
@@ -23,6 +22,7 @@ use smt_types::address::Hrp;
 use smt_types::{Address, Digest, ShardAddress};
 use smt_wallet::remote::Remote;
 use smt_workbench::dev::owner::Owner;
+use smt_workbench::dev::remembered::Remembered;
 use smt_workbench::dev::server::{Build, Site};
 use smt_workbench::dev::watch::Sources;
 use smt_workbench::dev::{page, server};
@@ -36,13 +36,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-
-/// The object that an earlier run created for this folder, as saved in `target/smt-object.json`.
-#[derive(Serialize, Deserialize)]
-struct Remembered {
-    genesis_hash: String,
-    object: String,
-}
 
 /// Runs `object dev` until it is interrupted.
 ///
@@ -270,14 +263,10 @@ fn create_or_upgrade(
     flags: &Dev,
     module: &[u8],
 ) -> Result<(Address, Digest), Failure> {
-    let path = flags.folder.join("target/smt-object.json");
     let program = program_hash(module);
     let genesis_hash = hex::encode(session.info.genesis_hash.0);
-    let remembered = std::fs::read(&path)
-        .ok()
-        .and_then(|bytes| serde_json::from_slice::<Remembered>(&bytes).ok());
-    let remembered =
-        remembered.filter(|remembered| remembered.genesis_hash == genesis_hash && !flags.fresh);
+    let remembered = Remembered::read(&flags.folder, flags.fresh)?;
+    let remembered = remembered.filter(|remembered| remembered.genesis_hash == genesis_hash);
     let found = match remembered.map(|remembered| session.find(&remembered.object)) {
         // `Unfinished` marks a temporary failure, so the object may still exist.
         Some(Err(failure)) if failure.exit == Exit::Unfinished => return Err(failure),
@@ -318,11 +307,6 @@ fn create_or_upgrade(
         supplies,
         (None, is_play_money(session)),
     )?;
-    let remembered = Remembered { genesis_hash, object: session.format_address(&object) };
-    let text = serde_json::to_vec(&remembered).unwrap_or_default();
-    let folder = flags.folder.join("target");
-    std::fs::create_dir_all(folder)
-        .and_then(|()| std::fs::write(&path, text))
-        .map_err(|error| Failure::file(&path, &error))?;
+    Remembered { genesis_hash, object: session.format_address(&object) }.write(&flags.folder)?;
     Ok((object, program))
 }

@@ -87,6 +87,7 @@ mod store_errors;
 #[cfg(target_os = "linux")]
 mod store_power_loss;
 mod store_space;
+mod stored_formats;
 mod testnet_guide;
 mod two_networks;
 mod upgrade;

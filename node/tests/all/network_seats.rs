@@ -527,7 +527,7 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     let rivals = ["a", "b"].map(|file| (file, site.request("root-2", file)));
     rivals.iter().for_each(|(file, _)| site.approve(&["root-0", "root-1"], file));
     let folders = ["root-0", "root-1"].map(|machine| Approvals::of(&site.home.path(machine)));
-    let approved = folders[0].read();
+    let approved = folders[0].read().unwrap();
     assert_eq!(approved.len(), 2);
     rivals.iter().for_each(|(file, _)| site.run_own(file));
     site.until_status("root-0", "done: seat root/2 votes");
@@ -536,7 +536,7 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     let (winner, loser) = (rivals[won].0, rivals[1 - won].0);
     let wait_void = || {
         eventually("void approvals are deleted", LONG, || {
-            match folders.iter().map(|folder| folder.read().len()).sum() {
+            match folders.iter().map(|folder| folder.read().unwrap().len()).sum() {
                 0usize => Ok(()),
                 left => Err(left),
             }

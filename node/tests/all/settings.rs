@@ -220,7 +220,7 @@ fn wrong_values_are_named_with_their_layer_and_the_rule() {
             &[("SMT_REPLICAS", "9")],
             ["replicas is 9 in environment SMT_REPLICAS", "81 shards of them are 729"],
         ),
-        ("x = ", &[], ["file DIR/dev.toml is not TOML", "1"]),
+        ("x = ", &[], ["DIR/dev.toml is not a valid configuration file", "line 1"]),
     ] {
         let error = with_file(file, env, Vec::new()).unwrap_err();
         for text in texts {

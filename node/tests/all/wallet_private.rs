@@ -476,6 +476,15 @@ fn wallets_with_different_notes_send_the_same_requests_when_they_read() {
         assert_eq!((&first, &first), (&second, &third), "{line}");
     }
     assert_eq!((alice.balance(), bob.balance()), (1020, 30));
+
+    // The copy is a cache, so it is fetched again after damage. A later version is left alone.
+    let networks = smt_base::durable::list(&alice.dir.path().join("wallet/networks")).unwrap();
+    let copy = networks[0].join("pool/log");
+    std::fs::write(&copy, "smt-log 2\n").unwrap();
+    alice.fails("balance --private KEY", 1, "newer_version");
+    assert_eq!(std::fs::read(&copy).unwrap(), b"smt-log 2\n");
+    std::fs::write(&copy, "damaged").unwrap();
+    assert_eq!(alice.balance(), 1020);
 }
 
 #[test]

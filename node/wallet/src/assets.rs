@@ -14,9 +14,11 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 
 /// Returns the listed objects, including those that were added before a restart of the network.
-#[must_use]
-pub fn list(network: &Network) -> BTreeSet<Address> {
-    entries(network).map(|(asset, _)| asset).collect()
+///
+/// # Errors
+/// The wallet's directory cannot be read.
+pub fn list(network: &Network) -> Result<BTreeSet<Address>, Failure> {
+    Ok(entries(network)?.map(|(asset, _)| asset).collect())
 }
 
 /// Adds an object to the list, unless it is there.
@@ -37,17 +39,17 @@ pub fn add(network: &Network, asset: &Address) -> Result<(), Failure> {
 /// # Errors
 /// The wallet's directory cannot be written.
 pub fn remove(network: &Network, asset: &Address) -> Result<(), Failure> {
-    entries(network).filter(|(listed, _)| listed == asset).try_for_each(|(_, path)| {
+    entries(network)?.filter(|(listed, _)| listed == asset).try_for_each(|(_, path)| {
         fs::remove_file(&path).map_err(|error| Failure::file(&path, &error))
     })
 }
 
-fn entries(network: &Network) -> impl Iterator<Item = (Address, PathBuf)> {
-    let files = fs::read_dir(network.wallet_dir().join("assets")).into_iter().flatten().flatten();
-    files.filter_map(|file| {
-        let name = file.file_name();
-        let (hash, address) = name.to_str()?.split_once('-')?;
+fn entries(network: &Network) -> Result<impl Iterator<Item = (Address, PathBuf)>, Failure> {
+    let dir = network.wallet_dir().join("assets");
+    let files = durable::list(&dir).map_err(|error| Failure::file(&dir, &error))?;
+    Ok(files.into_iter().filter_map(|file| {
+        let (hash, address) = durable::name_of(&file).split_once('-')?;
         let (_, asset) = Address::parse(address).ok()?;
-        network.lineage().any(|own| own.to_hex() == hash).then(|| (asset, file.path()))
-    })
+        network.lineage().any(|own| own.to_hex() == hash).then_some((asset, file))
+    }))
 }

@@ -23,6 +23,7 @@ impl From<SecretError> for Failure {
     fn from(error: SecretError) -> Failure {
         let kind = match error {
             SecretError::TooOpen(_) => "too_open",
+            SecretError::Version(_) => "newer_version",
             SecretError::NotASeed { .. } | SecretError::NotHex { .. } => "not_a_key",
             SecretError::WordCount(_) | SecretError::UnknownWord(_) | SecretError::Checksum => {
                 "bad_phrase"
@@ -42,7 +43,7 @@ impl From<KeystoreError> for Failure {
             KeystoreError::Taken(_) | KeystoreError::Held(_) => "key_exists",
             KeystoreError::TooOpen { .. } => "too_open",
             KeystoreError::Damaged { .. } | KeystoreError::Foreign(_) => "damaged",
-            KeystoreError::Version { .. } => "newer_version",
+            KeystoreError::Version(_) => "newer_version",
             KeystoreError::Passphrase(_) => "wrong_passphrase",
             KeystoreError::NoPhrase(_) => "no_phrase",
             KeystoreError::OnlyPublic(_) => "no_private_key",
@@ -142,8 +143,7 @@ impl From<NetworkError> for Failure {
                 "bad_genesis"
             }
             NetworkError::NoFile => "no_genesis_file",
-            NetworkError::Damaged { .. } => "damaged",
-            NetworkError::Version(_) => "newer_version",
+            NetworkError::Stored(inner) => return inner.into(),
             NetworkError::File { .. } => "file",
         };
         Failure::new(Exit::Failed, kind, &error)
@@ -157,7 +157,7 @@ impl From<NamesError> for Failure {
             NamesError::Name(_) | NamesError::Local => "bad_name",
             NamesError::Unknown { .. } => "unknown_network",
             NamesError::Taken { .. } => "network_exists",
-            NamesError::Version(_) => "newer_version",
+            NamesError::Stored(inner) => return inner.into(),
             NamesError::TooMany => "too_many",
         };
         Failure::new(Exit::Failed, kind, &error)

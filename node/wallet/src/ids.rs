@@ -14,15 +14,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, Reported, say};
-use smt_base::version::{self, Version};
+use smt_base::version::{Format, FormatError, Version, optional};
 use smt_types::{Address, RequestId};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-const VERSION: u32 = 1;
-
-const FILE_BYTES_MAX: usize = 16 << 10;
+const FORMAT: Format = Format::new("open id", 1);
 
 /// How the terms of a call begin.
 pub const CALL: &str = "call ";
@@ -54,13 +52,13 @@ impl Once {
     /// will, so it must not look final.
     ///
     /// The terms are not fully known that early, so any open id whose terms begin with `start`
-    /// counts.
+    /// counts, and so does one that cannot be read.
     #[must_use]
     pub fn guard(&self, wallet_dir: &Path, start: &str, failure: Failure) -> Failure {
         let is_judged = failure.exit != Exit::Failed || failure.fields.contains_key("final");
         let is_open = || {
-            stored(wallet_dir)
-                .any(|found| found.is_ok_and(|(_, open)| open.terms.starts_with(start)))
+            let open = stored(wallet_dir).ok();
+            open.is_none_or(|open| open.iter().any(|(_, open)| open.terms.starts_with(start)))
         };
         if !is_judged && (self.id.is_some() || is_open()) { unsettled(failure) } else { failure }
     }
@@ -88,7 +86,7 @@ pub fn unsettled(mut failure: Failure) -> Failure {
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Record {
-    version: Version<VERSION>,
+    version: Version<{ FORMAT.version }>,
     genesis_hash: String,
     signer: String,
     /// What the command does, as a line for people. Two commands are equal if these lines are.
@@ -103,32 +101,27 @@ struct Record {
 pub fn open_ids(network: &Network, signer: &Address) -> Result<Vec<(RequestId, String)>, Failure> {
     let hashes: Vec<_> = network.lineage().map(|hash| hash.to_hex()).collect();
     let signer = network.show(signer);
-    let mut open = stored(network.wallet_dir()).collect::<Result<Vec<_>, _>>()?;
+    let mut open = stored(network.wallet_dir())?;
     open.retain(|(_, record)| record.signer == signer && hashes.contains(&record.genesis_hash));
     open.sort_by_key(|(id, _)| std::cmp::Reverse(*id));
     Ok(open.into_iter().map(|(id, record)| (id, record.terms)).collect())
 }
 
-fn stored(wallet_dir: &Path) -> impl Iterator<Item = Result<(RequestId, Record), Failure>> {
-    fs::read_dir(wallet_dir.join("open")).into_iter().flatten().flatten().filter_map(|entry| {
-        let id = entry.file_name().to_str()?.parse().ok()?;
-        read(&entry.path()).map(|record| record.map(|record| (id, record))).transpose()
-    })
-}
-
-/// Reads an open id's file. Returns `None` if another command has just closed the id.
-fn read(path: &Path) -> Result<Option<Record>, Failure> {
-    let bytes = match durable::read(path, FILE_BYTES_MAX) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        bytes => bytes.map_err(|error| Failure::file(path, &error))?,
-    };
-    version::check_json(path, &bytes, VERSION)
-        .map_err(|error| Failure::new(Exit::Failed, "newer_version", &error))?;
-    serde_json::from_slice(&bytes).map_err(|_| {
-        let text =
-            format!("{} is damaged; cancel the id in its name, then delete it", path.display());
-        Failure::text(Exit::Unfinished, "damaged", text)
-    })
+fn stored(wallet_dir: &Path) -> Result<Vec<(RequestId, Record)>, Failure> {
+    let (dir, mut open) = (wallet_dir.join("open"), Vec::new());
+    for path in durable::list(&dir).map_err(|error| Failure::file(&dir, &error))? {
+        let Ok(id) = durable::name_of(&path).parse() else { continue };
+        // The file is gone if another command has just closed the id.
+        match optional(FORMAT.json(&path)) {
+            Err(FormatError::Invalid(..)) => {
+                let advice = "cancel the id in its name, then delete it";
+                let text = format!("{} is damaged; {advice}", path.display());
+                return Err(Failure::text(Exit::Unfinished, "damaged", text));
+            }
+            record => open.extend(record?.map(|record| (id, record))),
+        }
+    }
+    Ok(open)
 }
 
 /// The id under which a command signs.

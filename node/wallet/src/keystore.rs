@@ -22,16 +22,17 @@ use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use serde::{Deserialize, Serialize};
 use smt_base::durable;
+use smt_base::version::{Format, Unsupported};
 use smt_types::Address;
 use std::io;
 use std::path::{Path, PathBuf};
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
-/// The format version of key files.
-pub const VERSION: u32 = 1;
+const FORMAT: Format = Format::new("wallet's key", 1);
 
-const FILE_BYTES_MAX: usize = 4_096;
+/// A key has under 1 KiB. The limit leaves room for a later version, so that it is recognised.
+const FILE_BYTES_MAX: usize = 64 << 10;
 
 /// The maximum number of keys that can be listed.
 pub const KEYS_MAX: usize = 10_000;
@@ -145,17 +146,8 @@ pub enum KeystoreError {
         reason: String,
     },
     /// The file was written by a newer release.
-    #[error(
-        "{} has format version {got}, but this release reads version {VERSION}: install a \
-         newer release",
-        path.display()
-    )]
-    Version {
-        /// The file.
-        path: PathBuf,
-        /// The file's format version.
-        got: u32,
-    },
+    #[error(transparent)]
+    Version(#[from] Unsupported),
     /// The passphrase does not open the file.
     #[error("wrong passphrase for key {0}")]
     Passphrase(KeyName),
@@ -467,29 +459,19 @@ fn read(path: &Path) -> Result<(Sealed, Address), KeystoreError> {
     parse(path, &bytes)
 }
 
-/// Parses the bytes of a key file, and checks its checksum, version, canonical form, algorithms and
+/// Parses the bytes of a key file, and checks its version, checksum, canonical form, algorithms and
 /// cost. `path` is used only in errors.
 fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> {
+    FORMAT.check(path, bytes)?;
     let text = smt_base::text::decode(bytes).map_err(|error| damaged(path, error))?;
     let value: serde_json::Value =
         serde_json::from_str(text).map_err(|error| damaged(path, error))?;
-    let version = value.pointer("/key/version").and_then(serde_json::Value::as_u64);
-    let file: KeyFile = match serde_json::from_value(value) {
-        Ok(file) => file,
-        // A file of a newer version may have other fields, and so fail to parse.
-        Err(error) => {
-            return Err(match version.and_then(|version| u32::try_from(version).ok()) {
-                Some(got) if got > VERSION => KeystoreError::Version { path: path.to_owned(), got },
-                _ => damaged(path, error),
-            });
-        }
-    };
+    // Version 1 states its number in the part that the checksum covers.
+    FORMAT.check(path, value.get("key").map(ToString::to_string).unwrap_or_default().as_bytes())?;
+    let file: KeyFile = serde_json::from_value(value).map_err(|error| damaged(path, error))?;
     let key = file.key;
     if key.checksum().map_err(|error| damaged(path, error))? != file.checksum {
         return Err(damaged(path, "the checksum differs"));
-    }
-    if key.version != VERSION {
-        return Err(KeystoreError::Version { path: path.to_owned(), got: key.version });
     }
     if file_bytes(key.clone()).map_err(|error| damaged(path, error))? != bytes {
         return Err(damaged(path, "not in canonical form"));
@@ -513,7 +495,7 @@ fn seal(
 ) -> Result<Sealed, KeystoreError> {
     let (salt, nonce) = (random::<16>()?, random::<24>()?);
     let mut sealed = Sealed {
-        version: VERSION,
+        version: FORMAT.version,
         address: hex::encode(address.0),
         kdf: KDF.into(),
         cost,

@@ -13,29 +13,25 @@
 use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
 use smt_base::durable;
-use smt_base::version::Version;
+use smt_base::version::{Format, FormatError, Version, optional};
 use smt_client::EndpointUrl;
 use smt_types::{Digest, NetworkKind};
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io;
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 const FILE: &str = "networks.json";
 const LOCK_FILE: &str = "networks.lock";
 const LOCAL: &str = "local";
 
-const VERSION: u32 = 1;
+/// The limit fits the maximum number of names, each with the maximum number of URLs.
+const FORMAT: Format = Format::new("list of networks", 1).up_to(32 << 20);
 
 const NAMES_MAX: usize = 256;
 
 /// The maximum number of endpoints of a network. A command may try them all.
 const ENDPOINTS_MAX: usize = 8;
-
-/// The maximum size of the file. It fits the maximum number of names, each with the maximum number
-/// of URLs.
-const FILE_BYTES_MAX: usize = 32 << 20;
 
 /// A network's name: 1 to 64 characters from `a–z 0–9 - _`, starting with a letter or digit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -97,7 +93,7 @@ pub struct Named {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Names {
-    version: Version<VERSION>,
+    version: Version<{ FORMAT.version }>,
     /// `None` until a network is added or the user chooses `local`.
     default: Option<NetworkName>,
     networks: BTreeMap<NetworkName, Named>,
@@ -156,9 +152,9 @@ pub enum NamesError {
          endpoints"
     )]
     TooMany,
-    /// The file has a version that this release cannot read.
+    /// The file cannot be read or written.
     #[error(transparent)]
-    Version(#[from] smt_base::version::Unsupported),
+    Stored(#[from] FormatError),
     /// The genesis is refused, or a file cannot be used.
     #[error(transparent)]
     Network(#[from] NetworkError),
@@ -168,17 +164,9 @@ impl Names {
     /// Reads the names in `wallet_dir`. A missing file yields no names.
     ///
     /// # Errors
-    /// [`NamesError::Network`] if the file is damaged or cannot be read.
+    /// [`NamesError::Stored`] if the file is damaged or cannot be read.
     pub fn read(wallet_dir: &Path) -> Result<Names, NamesError> {
-        let path = wallet_dir.join(FILE);
-        match durable::read(&path, FILE_BYTES_MAX) {
-            Ok(bytes) => {
-                smt_base::version::check_json(&path, &bytes, VERSION)?;
-                serde_json::from_slice(&bytes).map_err(|error| damaged(path, &error))
-            }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Names::default()),
-            Err(source) => Err(NetworkError::File { path, source }.into()),
-        }
+        Ok(optional(FORMAT.json(&wallet_dir.join(FILE)))?.unwrap_or_default())
     }
 
     /// Returns the name that commands use without `--network`.
@@ -376,13 +364,9 @@ fn change<T>(
     let mut names = Names::read(wallet_dir)?;
     let outcome = edit(&mut names)?;
     let path = wallet_dir.join(FILE);
-    let bytes = serde_json::to_vec_pretty(&names).map_err(|error| damaged(path.clone(), &error))?;
-    durable::replace(&path, &bytes).map_err(|source| NetworkError::File { path, source })?;
+    let bytes = serde_json::to_vec_pretty(&names).map_err(|error| FORMAT.invalid(&path, error))?;
+    FORMAT.replace(&path, &bytes)?;
     Ok(outcome)
-}
-
-fn damaged(path: PathBuf, error: &serde_json::Error) -> NamesError {
-    NetworkError::Damaged { path, reason: error.to_string() }.into()
 }
 
 mod hash_text {

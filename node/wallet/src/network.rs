@@ -12,26 +12,26 @@ use serde::{Deserialize, Serialize};
 use smt_api::schema::NodeInfo;
 use smt_api::wire::Hex32;
 use smt_base::durable;
-use smt_base::version::{self, Version};
+use smt_base::version::{Format, FormatError, Unsupported, Version, optional};
 use smt_ledger::{GenesisState, LedgerError};
 use smt_types::address::Hrp;
 use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
 use smt_types::{Address, Canonical, DecodeError, Digest, Genesis, NetworkId, NetworkKind};
 use std::io;
-use std::io::ErrorKind::{AlreadyExists, NotADirectory, NotFound};
+use std::io::ErrorKind::AlreadyExists;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
-/// The format version of everything in a network's directory. It is stored in the pin.
-const VERSION: u32 = 1;
+/// The pin's version is also that of the layout of a network's directory.
+const PIN: Format = Format::new("pin", 1);
 
-const PIN_BYTES_MAX: usize = 4_096;
+const GENESIS: Format = Format::new("genesis", 1).up_to(MAX_GENESIS_BYTES);
 
 /// The contents of `pin.json`, which ties a network's directory to one genesis.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Pin {
-    version: Version<VERSION>,
+    version: Version<{ PIN.version }>,
     genesis_hash: Hex32,
     /// The digest of the genesis file, which makes a stored copy cheap to check.
     file_digest: Hex32,
@@ -39,14 +39,7 @@ struct Pin {
 
 impl Pin {
     fn read(dir: &Path) -> Result<Option<Pin>, NetworkError> {
-        let path = dir.join("pin.json");
-        let bytes = match durable::read(&path, PIN_BYTES_MAX) {
-            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => return Ok(None),
-            read => read.map_err(|source| file_error(&path, source))?,
-        };
-        version::check_json(&path, &bytes, VERSION)
-            .map_err(|error| NetworkError::Version(error.to_string()))?;
-        serde_json::from_slice(&bytes).map(Some).map_err(|error| damaged(&path, error))
+        Ok(optional(PIN.json(&dir.join("pin.json")))?)
     }
 
     fn hash(&self) -> Digest {
@@ -134,17 +127,9 @@ pub enum NetworkError {
     /// The accounts in the genesis are invalid.
     #[error("the genesis is invalid")]
     State(#[from] LedgerError),
-    /// The network's directory has another format version.
-    #[error("{0}")]
-    Version(String),
-    /// A stored file is damaged.
-    #[error("{} is damaged: {reason}", path.display())]
-    Damaged {
-        /// The file.
-        path: PathBuf,
-        /// What is wrong.
-        reason: String,
-    },
+    /// A stored file cannot be read.
+    #[error(transparent)]
+    Stored(#[from] FormatError),
     /// An error of the file system.
     #[error("{}", path.display())]
     File {
@@ -216,7 +201,7 @@ impl Network {
         match Network::load(&dir) {
             // A missing or damaged genesis file is safe to fetch again, because it is verified
             // against its hash.
-            Err(NetworkError::Damaged { .. } | NetworkError::Unknown(_)) => {
+            Err(NetworkError::Stored(FormatError::Invalid(..)) | NetworkError::Unknown(_)) => {
                 let network =
                     Network::accept(dir, network, found, fetch(found)?, wanted.is_some())?;
                 // A command with `--id` needs no writable directory. It then checks the genesis
@@ -240,6 +225,9 @@ impl Network {
             Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(GenesisError::from)?.network;
         let (dir, genesis) =
             (dir_for(wallet_dir, network, hash)?, read_genesis(file, Some(hash))?.0);
+        if let Err(later @ NetworkError::Stored(FormatError::Version(_))) = Network::load(&dir) {
+            return Err(later);
+        }
         let network = Network::accept(dir, network, hash, genesis, true)?;
         network.store().map(|()| network)
     }
@@ -255,26 +243,25 @@ impl Network {
     /// Loads the pinned network with this genesis hash. Works offline.
     ///
     /// # Errors
-    /// [`NetworkError::Unknown`] if there is none.
+    /// [`NetworkError::Unknown`] if there is none, unless a pin that cannot be read may be the one.
     pub fn by_hash(wallet_dir: &Path, hash: Digest) -> Result<Network, NetworkError> {
-        let unknown = || NetworkError::Unknown(format!("a network of genesis {hash}"));
-        let Ok(entries) = std::fs::read_dir(wallet_dir.join("networks")) else {
-            return Err(unknown());
-        };
-        for entry in entries.flatten() {
-            if matches!(Pin::read(&entry.path()), Ok(Some(pinned)) if pinned.hash() == hash) {
-                return Network::load(&entry.path());
+        let mut missing = NetworkError::Unknown(format!("a network of genesis {hash}"));
+        let networks = wallet_dir.join("networks");
+        for dir in durable::list(&networks).map_err(|source| file_error(&networks, source))? {
+            match Pin::read(&dir) {
+                Ok(Some(pin)) if pin.hash() == hash => return Network::load(&dir),
+                Ok(_) => {}
+                Err(error) => missing = error,
             }
         }
-        Err(unknown())
+        Err(missing)
     }
 
-    /// Loads all pinned networks that are not damaged or forgotten. Works offline.
-    pub fn all(wallet_dir: &Path) -> impl Iterator<Item = Network> {
-        let entries =
-            std::fs::read_dir(wallet_dir.join("networks")).into_iter().flatten().flatten();
-        let dirs = entries.map(|entry| entry.path()).filter(|dir| dir.extension().is_none());
-        dirs.filter_map(|dir| Network::load(&dir).ok())
+    /// Loads all pinned networks that are not forgotten. Works offline.
+    pub fn all(wallet_dir: &Path) -> impl Iterator<Item = Result<Network, NetworkError>> {
+        let dirs = durable::list(&wallet_dir.join("networks")).into_iter().flatten();
+        let loaded = dirs.filter(|dir| dir.extension().is_none()).map(|dir| Network::load(&dir));
+        loaded.filter(|network| !matches!(network, Err(NetworkError::Unknown(_))))
     }
 
     /// Moves all data about a network to another directory, and returns the new path. The network's
@@ -308,22 +295,15 @@ impl Network {
             return Err(NetworkError::Unknown(format!("the network of {}", dir.display())));
         };
         let path = dir.join("genesis");
-        let bytes = match durable::read(&path, MAX_GENESIS_BYTES) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == NotFound => {
-                return Err(NetworkError::Unknown(format!("the genesis in {}", path.display())));
-            }
-            Err(source) => return Err(file_error(&path, source)),
+        let Some(bytes) = optional(GENESIS.read(&path))? else {
+            return Err(NetworkError::Unknown(format!("the genesis in {}", path.display())));
         };
-        let genesis =
-            Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES).map_err(|error| match error {
-                DecodeError::Newer(_) => NetworkError::Genesis(error.into()),
-                _ => damaged(&path, error),
-            })?;
+        let genesis = Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES)
+            .map_err(|error| undecodable(GENESIS, &path, &error))?;
         // Check everything but the committees' keys.
         genesis.check_shape()?;
         if genesis.file_digest() != Digest(pin.file_digest.0) {
-            return Err(damaged(&path, "its hash differs from the pinned one"));
+            return Err(GENESIS.invalid(&path, "its hash differs from the pinned one").into());
         }
         let verified = smt_client::Network::trusted(genesis, pin.hash());
         Ok(Network { dir: dir.to_owned(), verified, notice: None })
@@ -459,8 +439,12 @@ fn first_contact(dir: &Path, network: NetworkId, hash: Digest, is_user_supplied:
     text
 }
 
-fn damaged(path: &Path, reason: impl std::fmt::Display) -> NetworkError {
-    NetworkError::Damaged { path: path.to_owned(), reason: reason.to_string() }
+/// Converts the error of decoding a file that begins with a [`Label`](smt_types::codec::Label).
+pub(crate) fn undecodable(format: Format, path: &Path, error: &DecodeError) -> FormatError {
+    match error {
+        DecodeError::Newer(it) => Unsupported::new(path, it.found.into(), it.known.into()).into(),
+        _ => format.invalid(path, error),
+    }
 }
 
 fn file_error(path: &Path, source: io::Error) -> NetworkError {

@@ -4,6 +4,7 @@
 
 use smt_base::durable::{self, MOUNTED_SECRETS};
 use smt_base::text::{self, NotText};
+use smt_base::version::{Format, Unsupported};
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, IsTerminal, Read as _};
 use std::path::{Path, PathBuf};
@@ -15,9 +16,12 @@ pub const PASSPHRASE_BYTES_MAX: usize = 1_024;
 /// The minimum length of a new key's passphrase, in bytes.
 pub const PASSPHRASE_BYTES_MIN: usize = 8;
 
-const KEY_FILE_BYTES_MAX: usize = 256;
+/// A key in hex, a recovery phrase or a viewing key.
+const FORMAT: Format = Format::new("bare secret", 1);
 
-const PHRASE_FILE_BYTES_MAX: usize = 1_024;
+/// Such a file has under 1 KiB. The limit leaves room for a later version, so that it is
+/// recognised.
+const FILE_BYTES_MAX: usize = 64 << 10;
 
 /// The 32 secret bytes of an ed25519 key. Wiped from memory when dropped, never printed.
 #[derive(Clone)]
@@ -144,6 +148,9 @@ pub enum SecretError {
         #[source]
         source: io::Error,
     },
+    /// The file has a version that this release cannot read.
+    #[error(transparent)]
+    Version(#[from] Unsupported),
     /// The source does not contain text.
     #[error("cannot read {0}: {1}")]
     NotText(String, NotText),
@@ -234,7 +241,7 @@ impl PassphraseSource {
 /// # Errors
 /// [`SecretError`]; also if users other than the owner can read the file.
 pub fn read_seed(path: &Path) -> Result<Seed, SecretError> {
-    Seed::from_hex(&read_input(path, KEY_FILE_BYTES_MAX)?)
+    Seed::from_hex(&read_input(path)?)
 }
 
 /// Reads the text of a recovery phrase from `path`, or from standard input if `path` is `-`.
@@ -244,7 +251,7 @@ pub fn read_seed(path: &Path) -> Result<Seed, SecretError> {
 /// [`SecretError`]; also if users other than the owner can read the file.
 pub fn read_words(path: Option<&Path>) -> Result<Zeroizing<String>, SecretError> {
     match path {
-        Some(path) => read_input(path, PHRASE_FILE_BYTES_MAX),
+        Some(path) => read_input(path),
         None => prompt("the recovery phrase", "Recovery phrase, on one line: "),
     }
 }
@@ -257,13 +264,15 @@ pub fn prompt_seed() -> Result<Seed, SecretError> {
     Seed::from_hex(&prompt("the key", "Key (64 hex digits): ")?)
 }
 
-fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
-    if path == Path::new("-") {
-        bounded_text(io::stdin().lock(), "standard input", max)
+fn read_input(path: &Path) -> Result<Zeroizing<String>, SecretError> {
+    let text = if path == Path::new("-") {
+        bounded_text(io::stdin().lock(), "standard input", FILE_BYTES_MAX)?
     } else {
         let (file, name) = open_secret(path)?;
-        bounded_text(file, &name, max)
-    }
+        bounded_text(file, &name, FILE_BYTES_MAX)?
+    };
+    FORMAT.check(path, text.as_bytes())?;
+    Ok(text)
 }
 
 fn open_secret(path: &Path) -> Result<(File, String), SecretError> {

@@ -133,8 +133,8 @@ impl<'a> Sender<'a> {
     ) -> Result<Payment, Failure> {
         // A kept receipt still answers when the replicas have forgotten the id.
         let kept =
-            || receipts::of_payer(self.network, &self.payer, Some(request.id)).find(&is_same);
-        let mut earlier = match (!request.is_new).then(kept).flatten() {
+            (!request.is_new).then(|| receipts::by_id(self.network, &self.payer, request.id));
+        let mut earlier = match kept.transpose()?.into_iter().flatten().find(&is_same) {
             Some(kept) => kept,
             None => {
                 // An earlier attempt may have emptied the account. Ask to pay at least 1, so that
@@ -178,7 +178,7 @@ impl<'a> Sender<'a> {
     /// # Errors
     /// A failure for [`failed`].
     pub fn submit(&self, signed: &SignedPayment, wait: Stage) -> Result<Payment, Failure> {
-        let used = match receipts::by_hash(self.network, signed.payment.id()) {
+        let used = match receipts::by_hash(self.network, signed.payment.id())? {
             Some(mut kept) => {
                 kept.replayed = true;
                 kept

@@ -3,5 +3,6 @@
 
 pub mod owner;
 pub mod page;
+pub mod remembered;
 pub mod server;
 pub mod watch;

@@ -10,7 +10,8 @@ export function checkVersion(what: string, found: number, kind = "newer_version"
   if (found > 1)
     throw new SmtError(
       kind,
-      `${what} has format version ${found}, but this release reads version 1: install a newer release`,
+      `${what} has format version ${found}, but this release reads version 1: ` +
+        "install a newer release",
     );
 }
 

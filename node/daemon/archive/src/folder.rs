@@ -9,14 +9,14 @@
 use crate::body::{Decided, Expected};
 use crate::error::{ArchiveError, Flaw};
 use crate::frame::Frame;
-use crate::listing::{self, INDEX, Listing, START, checkpoint_name, segment_name};
+use crate::listing::{self, INDEX, INDEX_FORMAT, Listing, START, checkpoint_name, segment_name};
 use crate::preface::{Cut, Preface};
 use crate::segment::{self, ChecksumWriter, Segment};
 use crate::span::Span;
 use crate::trust::Trust;
 use smt_base::durable::{self, TEMPORARY};
 use smt_base::lock;
-use smt_types::{Canonical as _, Genesis};
+use smt_types::{Canonical as _, DecodeError, Genesis};
 use std::collections::VecDeque;
 use std::fs::{self, DirBuilder, Permissions};
 use std::io::{self, ErrorKind, Read, Write as _};
@@ -65,7 +65,12 @@ impl Folder {
         let path = root.join(GENESIS);
         match fs::read(&path) {
             Ok(bytes) if bytes != genesis.to_bytes() => {
-                Err(io::Error::other("it is the genesis of another network, or it is damaged"))
+                match Genesis::from_bytes(&bytes, bytes.len()) {
+                    Err(DecodeError::Newer(newer)) => Err(io::Error::other(newer)),
+                    _ => Err(io::Error::other(
+                        "it is the genesis of another network, or it is damaged",
+                    )),
+                }
             }
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -464,6 +469,8 @@ impl Folder {
         &self,
         change: impl FnOnce(&mut Listing) -> io::Result<()>,
     ) -> Result<(), ArchiveError> {
+        let is_ours = INDEX_FORMAT.may_replace(&self.path(INDEX)).map_err(io::Error::other);
+        is_ours.map_err(ArchiveError::file(&self.dir))?;
         let mut listing = lock(&self.listing);
         let changed = change(Arc::make_mut(&mut listing));
         let published =

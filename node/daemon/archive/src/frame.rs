@@ -11,6 +11,7 @@ use crate::error::Flaw;
 use borsh::{BorshDeserialize, BorshSerialize};
 use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
+use smt_base::version::{self, Unsupported};
 use std::io::{self, BufReader, Read};
 
 pub(crate) const LENGTH_BYTES: usize = 4;
@@ -110,14 +111,12 @@ impl Frame {
     ) -> io::Result<Frame> {
         let mut found = Vec::new();
         source.take(magic.len() as u64).read_to_end(&mut found)?;
-        // All current magic lines end in version 1. If the file's line differs only in that number,
-        // extract it, so that a file from a newer release gets a specific error.
-        let version = magic
-            .strip_suffix(b"1\n")
-            .and_then(|kind| str::from_utf8(found.strip_prefix(kind)?).ok());
-        match version.and_then(|version| version.trim().parse().ok()) {
+        match version::of_line(&found).zip(version::of_line(magic)) {
             _ if found == magic => Frame::read(source, bytes_max),
-            Some(newer @ 2..) => Err(Flaw::Newer(newer).into()),
+            // A later version is no `Flaw`, because a file with a flaw is set aside and replaced.
+            Some((found, known)) if found > known => {
+                Err(io::Error::other(Unsupported::new("it".as_ref(), found, known)))
+            }
             _ => Err(Flaw::Malformed("it is another kind of file").into()),
         }
     }

@@ -9,6 +9,7 @@
 
 use crate::span::{self, Epochs, Span, VOLUME_EPOCHS};
 use serde::{Deserialize, Serialize};
+use smt_base::version::{Format, optional};
 use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
@@ -16,8 +17,13 @@ use std::path::Path;
 /// The name of the published listing.
 pub const INDEX: &str = "index.json";
 
+/// The format of the published listing.
+pub const INDEX_FORMAT: Format = Format::new("index of an archive", 1).up_to(16 << 20);
+
 /// The name of the file with the first epoch to keep.
 pub const START: &str = "start";
+
+const START_FORMAT: Format = Format::new("start of an archive", 1);
 
 const GROUP_EPOCHS: u64 = 1000 * VOLUME_EPOCHS;
 
@@ -79,13 +85,13 @@ impl Listing {
             }
         }
         listing.volumes = volumes.iter().map(Span::from).collect();
-        listing.start = match std::fs::read_to_string(dir.join(START)) {
-            Ok(text) => text.trim().parse().map_err(|_| {
+        if let Some(bytes) =
+            optional(START_FORMAT.read(&dir.join(START))).map_err(io::Error::other)?
+        {
+            listing.start = String::from_utf8_lossy(&bytes).trim().parse().map_err(|_| {
                 io::Error::other("its file `start` holds no epoch: delete that file")
-            })?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
-            Err(error) => return Err(error),
-        };
+            })?;
+        }
         // Pruning always leaves at least one segment, so a `start` after the last segment means
         // that the `start` file is damaged. Ignore it, because otherwise no epoch would count as
         // missing and an empty archive would look complete.

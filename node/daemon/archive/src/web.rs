@@ -6,7 +6,7 @@
 use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
 use crate::folder::{Folder, GENESIS, ShouldContinue};
-use crate::listing::{INDEX, Listing, checkpoint_name, segment_name};
+use crate::listing::{INDEX, INDEX_FORMAT, Listing, checkpoint_name, segment_name};
 use crate::preface::Preface;
 use crate::span::Span;
 use smt_base::durable::read_from;
@@ -69,6 +69,8 @@ impl Mirror {
         let url = self.url_of(shard, INDEX);
         let Some(bytes) = self.get_all(&url, INDEX_BYTES_MAX, TIMEOUT)? else { return Ok(None) };
         crate::version0::refuse_index(&bytes, &url)?;
+        let checked = INDEX_FORMAT.check(url.as_ref(), &bytes).map_err(io::Error::other);
+        checked.map_err(ArchiveError::fetch(&url))?;
         // A segment never crosses the boundary between two volumes, so refuse a list that claims
         // otherwise.
         let listing = serde_json::from_slice(&bytes)

@@ -18,6 +18,7 @@ use crate::gauges::Pulse;
 use crate::handle::ReplicaHandle;
 use crate::job::{Adoption, Job};
 use crate::peers::PeerBook;
+use crate::sync::file;
 use crate::sync::search::{Search, SearchError, Step};
 use crate::sync::state::{ImportError, ShardState};
 use smt_consensus::Network;
@@ -50,6 +51,8 @@ enum FetchError {
     Ledger(#[from] LedgerError),
     #[error(transparent)]
     Store(#[from] StoreError),
+    #[error(transparent)]
+    File(#[from] Box<file::FileError>),
     #[error("the replica is paused for lack of disk space")]
     Paused,
     #[error("the node has stopped")]
@@ -114,6 +117,10 @@ impl Fetch {
             return Ok(None);
         }
         let (node, file) = (search.node, self.dir.join(FILE));
+        // A damaged download begins again, but that of a later release is left as it is.
+        if let Err(later @ file::FileError::Version(_)) = file::Reader::open(&file) {
+            return Err(Box::new(later).into());
+        }
         let own = Epoch(self.handle.status().epoch);
         let report = |step| match step {
             Step::Needed => {

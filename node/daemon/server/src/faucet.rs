@@ -27,6 +27,7 @@ use crate::lock;
 use book::{Book, Funds, PayoutRequest};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::durable;
+use smt_base::version::{FormatError, optional};
 use smt_genesis::shape::{FAUCET_MAX, faucet_default};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount, Genesis, Payment, Seq, SignedPayment};
@@ -37,10 +38,6 @@ use std::sync::Mutex;
 
 /// Name of the book's file in the state directory.
 pub const FILE: &str = "faucet.json";
-
-/// The maximum size of the book's file, which is several times the size of the largest possible
-/// book.
-const FILE_BYTES_MAX: usize = 8 << 20;
 
 /// A node's faucet.
 pub enum Faucet {
@@ -66,12 +63,8 @@ pub struct Allowance {
 
 /// Why a faucet cannot start.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot read the faucet's book {}; deleting it would reset today's limits", file.display())]
-pub struct OpenError {
-    file: PathBuf,
-    #[source]
-    source: io::Error,
-}
+#[error("{0}. Deleting the book would reset today's limits")]
+pub struct OpenError(#[from] FormatError);
 
 /// A faucet's *purse* is its account, with its limits and its book.
 pub struct Purse {
@@ -114,15 +107,7 @@ impl Purse {
     /// [`OpenError`] if there is a book that cannot be read.
     pub fn open(key: SecretKey, allowance: Allowance, dir: &Path) -> Result<Purse, OpenError> {
         let file = dir.join(FILE);
-        let read = match durable::read(&file, FILE_BYTES_MAX) {
-            Ok(bytes) => match smt_base::version::check_json(&file, &bytes, book::VERSION) {
-                Ok(()) => serde_json::from_slice(&bytes).map_err(io::Error::other),
-                Err(error) => Err(io::Error::other(error)),
-            },
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Book::default()),
-            Err(error) => Err(error),
-        };
-        let mut book: Book = read.map_err(|source| OpenError { file: file.clone(), source })?;
+        let mut book: Book = optional(book::FORMAT.json(&file))?.unwrap_or_default();
         book.use_account(key.public().address());
         Ok(Purse { key, allowance, file: Some(file), book: Mutex::new(book) })
     }

@@ -17,6 +17,7 @@ use smt_archive::rows::{Row, rows, time_text};
 use smt_archive::{Cut, Folder, Span};
 use smt_base::durable;
 use smt_base::output::say;
+use smt_base::version::{self, cached};
 use smt_ledger::history::{Posting, Reason, postings};
 use smt_types::{Address, PaymentId, ShardAddress};
 use std::fs::{self, File};
@@ -26,6 +27,8 @@ use std::time::{Duration, Instant};
 
 /// The interval at which progress is saved.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
+
+const BOOKMARK: version::Format = version::Format::new("bookmark of an export", 1);
 
 /// A table to write.
 #[derive(Debug)]
@@ -226,7 +229,7 @@ impl Output {
             );
             part.try_lock().map_err(|_| io::Error::other("another export is writing it"))?;
             let earlier: Option<Bookmark> =
-                fs::read(&bookmark_path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+                cached(BOOKMARK.json(&bookmark_path)).map_err(io::Error::other)?;
             let length = part.seek(SeekFrom::End(0))?;
             match earlier.filter(|earlier| earlier.job == bookmark.job && earlier.bytes <= length) {
                 Some(earlier) => bookmark = earlier,
@@ -400,6 +403,15 @@ impl Export {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_bookmark_keeps_version_1() {
+        let changed = "a stored format has changed: add a version and a migration";
+        let sample = r#"{"job":"payments","bytes":7,"reached":[1,300]}"#;
+        let read: Bookmark = serde_json::from_str(sample).expect(changed);
+        assert_eq!((read.bytes, read.reached), (7, Some((1, 300))), "{changed}");
+        assert_eq!(serde_json::to_string(&read).unwrap(), sample, "{changed}");
+    }
 
     #[test]
     fn texts_and_large_numbers_are_safe_at_any_depth() {

@@ -6,10 +6,10 @@ use super::folders::{Local, Progress, is_empty, lacks_opening, print, time_of};
 use anyhow::ensure;
 use blake3::Hasher;
 use smt_archive::balances::Balances;
-use smt_archive::listing::{INDEX, Listing, checkpoint_name, segment_name};
+use smt_archive::listing::{INDEX, INDEX_FORMAT, Listing, checkpoint_name, segment_name};
 use smt_archive::{ArchiveError, Flaw, Folder, Span};
-use smt_base::durable;
 use smt_base::output::{chain, say};
+use smt_base::version::{Format, FormatError, cached, optional};
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;
@@ -18,6 +18,8 @@ use std::time::{Duration, Instant};
 
 /// The interval at which progress is saved.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
+
+const BOOKMARK: Format = Format::new("bookmark of a verification", 1);
 
 /// An archive to verify.
 #[derive(Debug)]
@@ -51,9 +53,8 @@ impl Verify {
         let all = self.archive.open()?.into_iter().rev().flatten();
         let ((missing, folders), path): ((Vec<_>, Vec<_>), _) =
             (all.partition(is_empty), self.bookmark_path());
-        let earlier =
-            path.as_ref().and_then(|path| serde_json::from_slice(&std::fs::read(path).ok()?).ok());
-        let bookmark = earlier.unwrap_or_default();
+        let earlier = path.as_ref().map(|path| cached(BOOKMARK.json(path))).transpose()?;
+        let bookmark = earlier.flatten().unwrap_or_default();
         let mut run = Run {
             bookmark,
             path,
@@ -162,18 +163,15 @@ impl Run {
     /// Returns the last epoch that the index at `path` lists, or 0 if there is no index. An index
     /// that cannot be read counts as a problem.
     fn last_listed(&mut self, path: &Path) -> anyhow::Result<u64> {
-        let read = std::fs::read(path).and_then(|bytes| {
-            serde_json::from_slice::<Listing>(&bytes).map_err(std::io::Error::from)
-        });
-        match read {
+        match optional(INDEX_FORMAT.json::<Listing>(path)).map(Option::unwrap_or_default) {
             Ok(index) => {
                 let spans = index.volumes.iter().chain(&index.pieces);
                 Ok(spans.map(|span| span.last).max().unwrap_or(0))
             }
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(0),
+            Err(FormatError::Version(error)) => Err(error.into()),
             Err(error) => {
                 self.problems = self.problems.saturating_add(1);
-                print(&format!("cannot read {}: {error}. Replace or delete it", path.display()))?;
+                print(&format!("{}. Replace or delete it", chain(&error)))?;
                 Ok(0)
             }
         }
@@ -227,12 +225,8 @@ impl Run {
         self.bookmark.insert(folder.to_string(), (span.last, fingerprints.finalize().to_string()));
         if self.saved_at.elapsed() >= SAVE_INTERVAL {
             self.saved_at = Instant::now();
-            let written = path
-                .parent()
-                .map_or(Ok(()), durable::make_dir)
-                .and_then(|()| durable::replace(path, &serde_json::to_vec(&self.bookmark)?));
             // Ignore an error. Without the bookmark, an interrupted run merely starts over.
-            drop(written);
+            drop(BOOKMARK.replace(path, &serde_json::to_vec(&self.bookmark).unwrap_or_default()));
         }
     }
 }
@@ -262,4 +256,17 @@ fn verify_segment(folder: &Folder, span: Span, progress: &Progress) -> Result<()
     folder
         .check_neighbours(segment.preface())
         .map_err(ArchiveError::invalid(folder.path(&segment_name(span)).display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bookmark_keeps_version_1() {
+        let changed = "a stored format has changed: add a version and a migration";
+        let sample = r#"{"shard 0":[256,"07"]}"#;
+        let read: Bookmark = serde_json::from_str(sample).expect(changed);
+        assert_eq!(serde_json::to_string(&read).unwrap(), sample, "{changed}");
+    }
 }

@@ -4,6 +4,7 @@
 //! The directory records the network's [`Shape`], so that a later start can check that its flags
 //! describe the same network.
 
+use smt_base::version::{Format, FormatError, optional};
 use smt_genesis::shape::Shape;
 use smt_store::{LOCK_FILE, LockFile, StoreError};
 use std::os::unix::fs::PermissionsExt as _;
@@ -14,6 +15,8 @@ use std::{fs, io};
 const SHAPE_FILE: &str = "dev-network.json";
 /// The name that the shape file has while the network is being deleted.
 const DELETED_FILE: &str = "dev-network.deleted.json";
+
+const FORMAT: Format = Format::new("shape of a network", 1);
 
 const GENESIS_DIR: &str = "genesis";
 
@@ -63,14 +66,9 @@ pub enum StateError {
         /// The directory.
         dir: PathBuf,
     },
-    /// The shape file is damaged.
-    #[error("{file} is damaged: {detail}", file = file.display())]
-    Damaged {
-        /// The file.
-        file: PathBuf,
-        /// What is wrong.
-        detail: String,
-    },
+    /// The shape file cannot be read or written.
+    #[error(transparent)]
+    Shape(#[from] FormatError),
     /// A file operation failed.
     #[error("{operation} {path}", path = path.display())]
     Io {
@@ -125,7 +123,7 @@ impl StateDir {
         }
         let lock = lock(dir)?;
         let dir = dir.to_owned();
-        if let Some(kept) = read_shape(&dir, SHAPE_FILE)? {
+        if let Some(kept) = optional(FORMAT.json::<Shape>(&dir.join(SHAPE_FILE)))? {
             if !fresh {
                 // Ignore the nonce in the comparison, because it is random and no flag sets it.
                 let epoch_ms = if any_epoch { kept.epoch_ms } else { shape.epoch_ms };
@@ -148,7 +146,7 @@ impl StateDir {
             })?;
         }
         // Delete the old network. This also finishes a deletion that was interrupted.
-        if let Some(deleted) = read_shape(&dir, DELETED_FILE)? {
+        if let Some(deleted) = optional(FORMAT.json(&dir.join(DELETED_FILE)))? {
             for name in replica_dirs(&deleted).into_iter().chain([GENESIS_DIR.to_owned()]) {
                 remove(&dir.join(name))?;
             }
@@ -285,26 +283,9 @@ fn is_foreign(dir: &Path) -> bool {
     !shape && !names.iter().all(|name| name.to_str().is_some_and(ours))
 }
 
-fn read_shape(dir: &Path, name: &str) -> Result<Option<Shape>, StateError> {
-    let file = dir.join(name);
-    match fs::read(&file) {
-        Ok(bytes) => serde_json::from_slice(&bytes)
-            .map(Some)
-            .map_err(|error| StateError::Damaged { file, detail: error.to_string() }),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(StateError::Io { operation: "reading", path: file, source }),
-    }
-}
-
 /// Writes the shape file atomically, which marks `dir` as holding a development network.
-fn write_shape(dir: &Path, shape: &Shape) -> Result<(), StateError> {
-    let file = dir.join(SHAPE_FILE);
-    let text = serde_json::to_vec_pretty(shape).unwrap_or_default();
-    smt_base::durable::replace(&file, &text).map_err(|source| StateError::Io {
-        operation: "writing",
-        path: file,
-        source,
-    })
+fn write_shape(dir: &Path, shape: &Shape) -> Result<(), FormatError> {
+    FORMAT.replace(&dir.join(SHAPE_FILE), &serde_json::to_vec_pretty(shape).unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -2,9 +2,10 @@
 //! starts. If two files do not match, the error names both.
 
 use smt_base::durable;
+use smt_base::version::FormatError;
 use smt_consensus::Network;
 use smt_genesis::address_book::{AddressBook, BookError, Place};
-use smt_genesis::key_file::{KeyFile, KeyFileError};
+use smt_genesis::key_file::KeyFile;
 use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
 use smt_genesis::{NetworkError, network_of};
 use smt_gossip::SpawnError;
@@ -68,7 +69,7 @@ pub enum FilesError {
     Book(#[from] BookError),
     /// The key file is invalid.
     #[error(transparent)]
-    Keys(#[from] KeyFileError),
+    Keys(#[from] FormatError),
     /// The genesis has no such replica.
     #[error(
         "{} has the keys of replica {node}, which is not in the genesis {}",

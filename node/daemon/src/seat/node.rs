@@ -95,7 +95,7 @@ impl OwnNode {
     pub fn approve(&self, change: Reconfiguration) -> anyhow::Result<String> {
         let name = Name::from(&change);
         let others =
-            self.folder.read().iter().filter(|other| Name::from(&other.change) != name).count();
+            self.folder.read()?.iter().filter(|other| Name::from(&other.change) != name).count();
         ensure!(
             others < MAX_APPROVALS,
             "you have approved {others} other changes, which is the limit: withdraw one"
@@ -116,12 +116,9 @@ impl OwnNode {
     }
 
     /// Returns the identifier of the budgets that the operator has approved last, if any.
-    pub fn approved_budgets(&self) -> Option<Name> {
-        self.folder
-            .read()
-            .iter()
-            .map(|approval| Name::from(&approval.change))
-            .rfind(|name| matches!(name, Name::Budgets(_)))
+    pub fn approved_budgets(&self) -> anyhow::Result<Option<Name>> {
+        let mut names = self.folder.read()?.into_iter().map(|found| Name::from(&found.change));
+        Ok(names.rfind(|name| matches!(name, Name::Budgets(_))))
     }
 
     /// Describes the maximum memory and disk space that a replica needs with these budgets. The

@@ -47,7 +47,7 @@ export function Boundary({ children }: { children: ComponentChildren }) {
   return (
     <Page title="This view has failed" actions={<button onClick={retry}>Try again</button>}>
       <Notice tone="bad">
-        {isStored ? "Stored data cannot be read." : "The node may have sent a malformed reply."}{" "}
+        {isStored ? "Stored data is unreadable." : "The node may have sent a malformed reply."}{" "}
         <code>
           <Foreign text={String(error)} />
         </code>

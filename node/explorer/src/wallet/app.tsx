@@ -176,7 +176,7 @@ function loadStored(): string | undefined {
     return undefined;
   } catch (error) {
     return error instanceof SmtError
-      ? `This wallet cannot start, because ${error.message}. Nothing was changed, so keep this site's data.`
+      ? `This wallet cannot start, because ${error.message}. Keep this site's data.`
       : "This wallet needs to store data, which this browser does not allow.";
   }
 }

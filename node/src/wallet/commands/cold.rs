@@ -13,6 +13,7 @@ use serde_json::json;
 use smt_api::error::ErrorKind;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
+use smt_base::version::{Format, FormatError};
 use smt_genesis::shape::development_key;
 use smt_types::crypto::SecretKey;
 use smt_types::payment::{Intent, MAX_PAYMENT_BYTES, check_form};
@@ -36,6 +37,12 @@ const RESTARTED: &str = "restarted";
 /// The error kinds with which a node says that a payment's seq is settled.
 const SEQ_SETTLED: [&str; 3] =
     [ErrorKind::SeqUsed.word(), ErrorKind::SlotVoid.word(), ErrorKind::Pruned.word()];
+
+const FORMAT: Format = Format::new("signed payment", 1);
+
+/// A payment has under 3 KiB in hex. The limit leaves room for a later version, so that it is
+/// recognised.
+const FILE_BYTES_MAX: usize = 64 << 10;
 
 const POLL: Duration = Duration::from_millis(250);
 
@@ -221,7 +228,8 @@ fn signing_network(context: &Context, flags: &Sign) -> Result<(NetworkId, Keyrin
 fn read_payment(path: &Path) -> Result<SignedPayment, Failure> {
     let bad =
         |message: String| Failure::text(Exit::Failed, ErrorKind::InvalidParams.word(), message);
-    let text = read_input(path, MAX_PAYMENT_BYTES.saturating_mul(2).saturating_add(64))?;
+    let text = read_input(path, FILE_BYTES_MAX)?;
+    FORMAT.check(path, &text).map_err(FormatError::from)?;
     let no_hex =
         |why: String| bad(format!("{} is no signed payment in hex: {why}", path.display()));
     let text = smt_base::text::decode(&text).map_err(|error| no_hex(error.to_string()))?;

@@ -35,16 +35,13 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let keyring = context.keyring(&network);
     let payer = account_or_only_key(&keyring, flags.account.as_deref())?;
-    let is_cancelled = |id| {
-        receipts::of_payer(&network, &payer, Some(id)).any(|used| used.state == State::Cancelled)
-    };
-    let (mut text, requests): (Vec<_>, Vec<_>) = ids::open_ids(&network, &payer)?
-        .into_iter()
-        .filter(|(id, _)| !is_cancelled(*id))
-        .map(|(id, terms)| {
-            (format!("{id}  {terms}"), json!({ "request_id": id.to_string(), "terms": terms }))
-        })
-        .unzip();
+    let (mut text, mut requests) = (Vec::new(), Vec::new());
+    for (id, terms) in ids::open_ids(&network, &payer)? {
+        if receipts::by_id(&network, &payer, id)?.iter().all(|it| it.state != State::Cancelled) {
+            text.push(format!("{id}  {terms}"));
+            requests.push(json!({ "request_id": id.to_string(), "terms": terms }));
+        }
+    }
 
     let mut private = Vec::new();
     if smt_private::has_open_payments(&network, &payer) {

@@ -43,11 +43,17 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     let id = PaymentId(flags.id);
     let has_kept = |network: &Network| {
         context.remote.genesis_hash().is_none_or(|hash| hash == network.hash())
-            && receipts::by_hash(network, id).is_some()
+            && !matches!(receipts::by_hash(network, id), Ok(None))
     };
     let network = context.network(None).or_else(|failure| {
-        let is_offline = failure.exit == Exit::Unfinished;
-        Network::all(&context.dir).find(|network| is_offline && has_kept(network)).ok_or(failure)
+        if failure.exit != Exit::Unfinished {
+            return Err(failure);
+        }
+        // A network that cannot be loaded may be the one that has the receipt.
+        let (loaded, unreadable): (Vec<_>, Vec<_>) =
+            Network::all(&context.dir).partition(Result::is_ok);
+        let found = loaded.into_iter().flatten().find(has_kept).map(Ok);
+        Ok(found.or(unreadable.into_iter().next()).ok_or(failure)??)
     })?;
     let wrong_receipt = |found| {
         Failure::text(
@@ -85,7 +91,7 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
             }
             failure
         });
-    let kept = |failure| receipts::by_hash(&network, id).map(|kept| kept.receipt).ok_or(failure);
+    let kept = |failure| receipts::by_hash(&network, id)?.map(|kept| kept.receipt).ok_or(failure);
     let bytes = reply.map(|reply| reply.receipt.0).or_else(kept)?;
     let (_, proven) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     if proven.id() != id {
@@ -143,6 +149,7 @@ fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Fa
 /// [`Failure`] with the reason.
 pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES.max(MAX_HISTORY_RECEIPT_BYTES))?;
+    receipts::check_version(&flags.file, &bytes)?;
     let network = trusted_network(flags)?;
     let exchanged = restarted::exchange(&bytes, &network, flags)?;
     let receipt = exchanged.as_ref().unwrap_or(&bytes);

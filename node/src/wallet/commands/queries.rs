@@ -47,7 +47,7 @@ pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Fail
     let (mut lines, mut values) = (Vec::new(), Vec::new());
     for (label, address) in &accounts {
         let (line, mut value) = one_balance(context, &network, label, address)?;
-        let (held, assets): (Vec<_>, Vec<_>) = holdings(context, &network, address).unzip();
+        let (held, assets): (Vec<_>, Vec<_>) = holdings(context, &network, address)?.unzip();
         value.as_object_mut().and_then(|fields| fields.insert("assets".into(), assets.into()));
         lines.push(line);
         lines.extend(held);
@@ -65,8 +65,8 @@ fn holdings(
     context: &Context,
     network: &Network,
     holder: &Address,
-) -> impl Iterator<Item = (String, Value)> {
-    assets::list(network).into_iter().map(move |asset| {
+) -> Result<impl Iterator<Item = (String, Value)>, Failure> {
+    Ok(assets::list(network)?.into_iter().map(move |asset| {
         let address = network.show(&asset);
         let (text, json) = match holding(&context.dir, &context.remote, &asset, holder) {
             Ok(held) => (held.human, held.json),
@@ -76,7 +76,7 @@ fn holdings(
             ),
         };
         (format!("  {address}  {}", one_line(&text)), json)
-    })
+    }))
 }
 
 pub(super) fn one_balance(
@@ -153,7 +153,7 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         Err(failure) => return Err(failure),
     };
     if is_newest {
-        let unlisted = unlisted_payments(&network, address, &page, limit);
+        let unlisted = unlisted_payments(&network, address, &page, limit)?;
         page.entries.splice(0..0, unlisted);
     }
     let mut descriptions = BTreeMap::new();
@@ -232,16 +232,20 @@ fn unlisted_payments(
     address: Address,
     page: &smt_api::schema::History,
     limit: usize,
-) -> Vec<HistoryEntry> {
+) -> Result<Vec<HistoryEntry>, Failure> {
     // Cuts include an account's payments in order of seq. So a payment at or below the page's
     // highest outgoing seq is on this page or an older one, unless it was pruned. If there is no
     // older page, each payment can be looked up on this one.
     let outgoing = page.entries.iter().filter(|entry| entry.direction == Direction::Out);
     let has_older_page = page.next.is_some() && page.first_epoch.is_none();
     let older = outgoing.map(|entry| entry.seq.0).max().filter(|_| has_older_page);
-    receipts::of_payer(network, &address, None)
-        .take_while(|payment| older.is_none_or(|older| payment.seq > older))
-        .map(|payment| HistoryEntry {
+    let mut unlisted = Vec::new();
+    for payment in receipts::of_payer(network, &address)? {
+        let payment = payment?;
+        if unlisted.len() >= limit || older.is_some_and(|older| payment.seq <= older) {
+            break;
+        }
+        let kept = HistoryEntry {
             id: Digest::from_hex(&payment.id).unwrap_or_default().into(),
             direction: Direction::Out,
             counterparty: payment.payee.to_string().into(),
@@ -258,10 +262,10 @@ fn unlisted_payments(
             adjusted: None,
             network: None,
             epoch: Some(Decimal(payment.epoch)),
-        })
-        .filter(|kept| page.entries.iter().all(|entry| entry.id != kept.id))
-        .take(limit)
-        .collect()
+        };
+        unlisted.extend(page.entries.iter().all(|entry| entry.id != kept.id).then_some(kept));
+    }
+    Ok(unlisted)
 }
 
 /// Returns the time of a receipt's batch, or that of the header in a history receipt.

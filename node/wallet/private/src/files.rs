@@ -6,13 +6,6 @@ use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::Path;
 
-pub(crate) fn read(path: &Path) -> Result<Option<Vec<u8>>, Failure> {
-    match std::fs::read(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        read => read.map(Some).map_err(|error| Failure::file(path, &error)),
-    }
-}
-
 /// Creates or replaces a file, atomically and durably.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     let made = path.parent().map_or(Ok(()), durable::make_dir);
@@ -42,8 +35,4 @@ pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
         )),
         Err(TryLockError::Error(error)) => Err(Failure::file(dir, &error)),
     }
-}
-
-pub(crate) fn damaged(path: &Path, advice: &str) -> Failure {
-    Failure::text(Exit::Failed, "damaged", format!("{} is damaged; {advice}", path.display()))
 }

@@ -22,6 +22,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20poly1305::aead::Aead as _;
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
 use smt_base::output::{Exit, Failure, Reported};
+use smt_base::version::{Format, FormatError, optional};
 use smt_pool::Transfer;
 use smt_types::{Address, Amount, Canonical, RequestId, Seq};
 use smt_wallet::address_of;
@@ -29,6 +30,8 @@ use smt_wallet::network::Network;
 use smt_wallet::secret::{Seed, Seeds, random};
 use std::fs::File;
 use std::path::{Path, PathBuf};
+
+const FORMAT: Format = Format::new("journal", 1).up_to(1 << 30);
 
 const OPEN: &str = "open";
 
@@ -228,6 +231,7 @@ impl Journal {
         if payment.is_complete {
             self.write(&own, payment)?
         } else {
+            FORMAT.may_replace(&own).map_err(FormatError::from)?;
             files::remove(&own)?
         }
         let (mut open, file) = (self.open_payments()?, self.dir.join(OPEN));
@@ -248,7 +252,7 @@ impl Journal {
     }
 
     fn read<T: Canonical>(&self, path: &Path) -> Result<Option<T>, Failure> {
-        let Some(bytes) = files::read(path)? else { return Ok(None) };
+        let Some(bytes) = optional(FORMAT.read(path))? else { return Ok(None) };
         let plain = bytes
             .split_first_chunk::<NONCE_BYTES>()
             .and_then(|(nonce, sealed)| self.cipher().decrypt(&XNonce::from(*nonce), sealed).ok());
@@ -257,14 +261,14 @@ impl Journal {
         plain
             .and_then(|plain| T::from_bytes(&plain, plain.len()).ok())
             .map(Some)
-            .ok_or_else(|| files::damaged(path, advice))
+            .ok_or_else(|| FORMAT.invalid(path, advice).into())
     }
 
     fn write(&self, path: &Path, value: &impl Canonical) -> Result<(), Failure> {
         let nonce = random::<NONCE_BYTES>()?;
         let sealed = self.cipher().encrypt(&XNonce::from(nonce), value.to_bytes().as_slice());
         let sealed = sealed.expect("a journal is far below the cipher's limit of 256 GiB");
-        files::write(path, &[nonce.as_slice(), &sealed].concat())
+        Ok(FORMAT.replace(path, &[nonce.as_slice(), &sealed].concat())?)
     }
 }
 
@@ -341,6 +345,70 @@ mod tests {
         assert!(journal(&dir).file_of(ID).exists());
         journal(&dir).closing(vec![open]).note().unwrap();
         assert!(!journal(&dir).file_of(ID).exists());
+    }
+
+    #[test]
+    fn the_journal_keeps_version_1() {
+        let changed = "a stored format has changed: add a version and a migration";
+        let payment = Payment {
+            id: ID,
+            is_named: true,
+            request: Request { payee: "bob".into(), amount: Some(Amount(1)), memo: "tea".into() },
+            all: Some(Amount(2)),
+            transfers: 3,
+            paid: Amount(4),
+            fees: Amount(5),
+            withdrawals: vec![Seq(6)],
+            pending: Some(Pending {
+                transfer: vec![7],
+                amount: Amount(8),
+                fees: Amount(9),
+                is_last: true,
+            }),
+            is_complete: false,
+        };
+        let dir = tempfile::tempdir().unwrap();
+        let (journal, open) = (journal(&dir), vec![payment.clone()]);
+        journal.store(&payment).unwrap();
+        let paths = [journal.dir.join(OPEN), journal.file_of(ID)];
+        let samples =
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/all/stored_formats/version-1");
+        let samples = std::fs::read_to_string(format!("{samples}/journal")).unwrap();
+        assert_eq!(
+            samples.lines().count(),
+            paths.len(),
+            "{:?}",
+            paths.map(|path| (hex::encode(std::fs::read(&path).unwrap()), path))
+        );
+        for (path, line) in paths.iter().zip(samples.lines()) {
+            let (name, sample) = line.split_once(' ').unwrap();
+            assert_eq!(*path, dir.path().join(name), "{changed}");
+            // The nonce is random, so compare what the two files encrypt.
+            let plain = |file: &[u8]| {
+                let (nonce, sealed) = file.split_first_chunk::<NONCE_BYTES>().unwrap();
+                journal.cipher().decrypt(&XNonce::from(*nonce), sealed).expect(changed)
+            };
+            let sample = hex::decode(sample).unwrap();
+            assert_eq!(plain(&std::fs::read(path).unwrap()), plain(&sample), "{changed}");
+            std::fs::write(path, sample).unwrap();
+        }
+        assert_eq!(journal.open_payments().expect(changed), open, "{changed}");
+        assert_eq!(journal.read(&paths[1]).expect(changed), Some(payment), "{changed}");
+    }
+
+    #[test]
+    fn a_journal_of_a_later_version_is_neither_read_nor_replaced() {
+        let dir = tempfile::tempdir().unwrap();
+        let (journal, payment) = (journal(&dir), Payment { is_complete: false, ..complete(true) });
+        for path in [journal.file_of(ID), journal.dir.join(OPEN)] {
+            files::write(&path, b"smt-journal 2\n").unwrap();
+            let earlier = journal.earlier(&payment.request, Some(ID)).map(drop);
+            for outcome in [earlier, journal.store(&payment), journal.close(&payment)] {
+                assert_eq!(outcome.unwrap_err().kind, "newer_version");
+            }
+            assert_eq!(std::fs::read(&path).unwrap(), b"smt-journal 2\n");
+            files::remove(&path).unwrap();
+        }
     }
 
     #[test]

@@ -124,9 +124,9 @@ impl<'a> Payer<'a> {
         let named = once.named()?;
         let earlier = self.journal.earlier(&request, named)?.filter(|_| !once.again);
         // Only the kept receipts are searched, because asking a node would reveal the id.
-        let is_public =
-            |id| receipts::of_payer(&self.node.network, &self.owner, Some(id)).count() > 0;
-        if earlier.is_none() && named.is_some_and(is_public) {
+        if let (None, Some(id)) = (&earlier, named)
+            && !receipts::by_id(&self.node.network, &self.owner, id)?.is_empty()
+        {
             return Err(id_mismatch("a public payment"));
         }
         let (is_resumed, is_named) = (earlier.is_some(), named.is_some());

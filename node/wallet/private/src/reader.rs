@@ -6,16 +6,18 @@
 //! The endpoint is not trusted, so the entries are verified against the log's [`Head`] in [signed
 //! state](crate::node::Signed).
 
-use crate::files;
 use crate::node::{Node, not_shown, stale};
 use crate::pool::NetworkPool;
 use smt_api::schema::ReadMode;
 use smt_base::output::{Exit, Failure, say};
+use smt_base::version::{Format, optional};
 use smt_ledger::objects::TIME_KEY;
 use smt_pool::{Data as _, ENTRIES, Entry, Head, Log, Pool, Status, Transfer};
 use smt_wallet::ids::unsettled;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
+
+const FORMAT: Format = Format::new("copy of a pool's log", 1).up_to(usize::MAX);
 
 const PROGRESS: Duration = Duration::from_secs(2);
 
@@ -73,7 +75,7 @@ impl<'a> Reader<'a> {
     /// payment as soon as its payer does.
     pub(crate) fn open(node: &'a Node, pool: &'a NetworkPool) -> Result<Reader<'a>, Failure> {
         let source = Source { node, pool };
-        let stored = files::read(&source.path())?;
+        let stored = optional(FORMAT.read(&source.path()))?;
         let mut stored =
             stored.and_then(|bytes| Vec::<Entry>::from_bytes(&bytes).ok()).unwrap_or_default();
         // Accept a head of any length for now, as the end of this function explains.
@@ -170,7 +172,7 @@ impl Source<'_> {
         }
         let log = Log::new(entries, head).map_err(|_| false_log())?;
         if log.entries().len() > stored {
-            files::write(&self.path(), &log.entries().to_vec().to_bytes())?;
+            FORMAT.replace(&self.path(), &log.entries().to_vec().to_bytes())?;
         }
         Ok(log)
     }

@@ -114,10 +114,7 @@ fn every_flipped_bit_is_refused_without_the_passphrase() {
             bytes[at] ^= 1 << bit;
             let error = parse(&path, &bytes).err();
             assert!(
-                matches!(
-                    error,
-                    Some(KeystoreError::Damaged { .. } | KeystoreError::Version { .. })
-                ),
+                matches!(error, Some(KeystoreError::Damaged { .. } | KeystoreError::Version(_))),
                 "byte {at} bit {bit}: {error:?}"
             );
         }
@@ -162,9 +159,15 @@ fn forged_file_with_fitting_checksum_does_not_open() {
     assert!(matches!(keystore.find(&name("a")), Err(KeystoreError::Damaged { .. })));
     let newer = Sealed { version: 2, ..intact };
     fs::write(&path, file_bytes(newer).unwrap()).unwrap();
-    assert!(matches!(keystore.find(&name("a")), Err(KeystoreError::Version { got: 2, .. })));
+    assert!(matches!(
+        keystore.find(&name("a")),
+        Err(KeystoreError::Version(Unsupported { found: 2, .. }))
+    ));
     fs::write(&path, br#"{"key":{"version":3,"new":1},"checksum":""}"#).unwrap();
-    assert!(matches!(keystore.find(&name("a")), Err(KeystoreError::Version { got: 3, .. })));
+    assert!(matches!(
+        keystore.find(&name("a")),
+        Err(KeystoreError::Version(Unsupported { found: 3, .. }))
+    ));
 }
 
 #[test]

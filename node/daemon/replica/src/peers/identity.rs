@@ -7,51 +7,22 @@
 
 use serde::Deserialize;
 use smt_base::durable;
+use smt_base::version::{Format, FormatError, optional};
 use smt_gossip::{PeerId, SpawnError, keypair_from_seed};
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// Name of the file in the state directory.
 pub const FILE: &str = "identity.key";
-const VERSION: u32 = 1;
-const BYTES_MAX: usize = 1024;
+const FORMAT: Format = Format::new("identity file", 1).secret();
 
 /// Why an identity cannot be read or created.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum IdentityError {
-    /// The file has a format version that this release cannot read.
+    /// The file cannot be read or written.
     #[error(transparent)]
-    Version(#[from] smt_base::version::Unsupported),
-    /// The file or its directory cannot be accessed.
-    #[error("{operation} {}", file.display())]
-    Io {
-        /// What failed.
-        operation: &'static str,
-        /// The file.
-        file: PathBuf,
-        /// The cause.
-        #[source]
-        source: io::Error,
-    },
-    /// The file already exists.
-    #[error("{} already exists and is not overwritten", .0.display())]
-    Exists(PathBuf),
-    /// Others can read the file.
-    #[error("others can read {0}; make it private: chmod 600 {0}", file.display())]
-    TooOpen {
-        /// The file.
-        file: PathBuf,
-    },
-    /// The content is invalid.
-    #[error("{} is no identity file: {detail}", file.display())]
-    Malformed {
-        /// The file.
-        file: PathBuf,
-        /// A description of the problem that does not quote the file's content.
-        detail: String,
-    },
+    File(#[from] FormatError),
     /// libp2p refuses the key.
     #[error("making an identity")]
     Key(#[source] SpawnError),
@@ -93,26 +64,18 @@ impl Identity {
         let mut seed = Zeroizing::new([0u8; 32]);
         getrandom::fill(seed.as_mut()).map_err(IdentityError::Random)?;
         let identity = Identity::new(seed)?;
-        let failed = |operation, file: &Path, source| IdentityError::Io {
-            operation,
-            file: file.to_owned(),
-            source,
-        };
-        durable::make_dir(dir).map_err(|source| failed("making", dir, source))?;
         let file = dir.join(FILE);
         let hex = Zeroizing::new(hex::encode(identity.seed.as_slice()));
         let text = Zeroizing::new(format!(
             "# The secret key of peer {}. Whoever has it can impersonate this node, but cannot \
-             vote.\nversion = {VERSION}\nidentity = \"{}\"\n",
-            identity.peer, *hex
+             vote.\nversion = {}\nidentity = \"{}\"\n",
+            identity.peer, FORMAT.version, *hex
         ));
-        match durable::create(&file, text.as_bytes()).and_then(|()| durable::give_to_owner(&file)) {
-            Ok(()) => Ok(identity),
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                Err(IdentityError::Exists(file))
-            }
-            Err(source) => Err(failed("writing", &file, source)),
-        }
+        durable::make_dir(dir)
+            .and_then(|()| durable::create(&file, text.as_bytes()))
+            .and_then(|()| durable::give_to_owner(&file))
+            .map_err(FORMAT.unwritable(&file))?;
+        Ok(identity)
     }
 
     /// Reads the identity in `dir`, or returns `None` if there is none. A file that other users can
@@ -122,27 +85,10 @@ impl Identity {
     /// [`IdentityError`].
     pub fn read(dir: &Path) -> Result<Option<Identity>, IdentityError> {
         let file = dir.join(FILE);
-        let failed =
-            |source| IdentityError::Io { operation: "reading", file: file.clone(), source };
-        match durable::foreign_mode(&file) {
-            Ok(0) => {}
-            Ok(_) => return Err(IdentityError::TooOpen { file }),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(source) => return Err(failed(source)),
-        }
-        let bytes = Zeroizing::new(durable::read(&file, BYTES_MAX).map_err(failed)?);
-        let malformed = |detail: &str| IdentityError::Malformed {
-            file: file.clone(),
-            detail: detail.to_owned(),
-        };
-        let text = smt_base::text::decode(&bytes).map_err(|error| malformed(&error.to_string()))?;
-        smt_base::version::check_toml(&file, &bytes, VERSION)?;
-        // Report only the message. The full error quotes the offending line, which may hold the
-        // secret.
-        let fields: Fields = toml::from_str(text).map_err(|error| malformed(error.message()))?;
+        let Some(fields) = optional(FORMAT.toml::<Fields>(&file))? else { return Ok(None) };
         let mut seed = Zeroizing::new([0u8; 32]);
         hex::decode_to_slice(smt_base::text::without_0x(&fields.identity), seed.as_mut())
-            .map_err(|_| malformed("identity is not 64 hex digits"))?;
+            .map_err(|_| FORMAT.invalid(&file, "identity is not 64 hex digits"))?;
         Identity::new(seed).map(Some)
     }
 }
@@ -162,7 +108,10 @@ mod tests {
         let file = state.join(FILE);
         assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(Identity::read(&state).unwrap().unwrap().peer, made.peer);
-        assert!(matches!(Identity::create(&state), Err(IdentityError::Exists(_))));
+        assert!(matches!(
+            Identity::create(&state),
+            Err(IdentityError::File(FormatError::Exists(_)))
+        ));
         assert_eq!(Identity::read(&state).unwrap().unwrap().peer, made.peer);
         assert_ne!(Identity::create(&dir.path().join("c")).unwrap().peer, made.peer);
         let good = fs::read_to_string(&file).unwrap();
@@ -170,7 +119,7 @@ mod tests {
         for (from, to, word) in [
             ("version = 1", "version = 2", "version 2"),
             ("identity = \"", "identity = \"0", "64 hex"),
-            ("identity = \"", "identity = ", "no identity file"),
+            ("identity = \"", "identity = ", "not a valid identity file"),
             ("identity =", "identitty =", "identitty"),
         ] {
             fs::write(&file, good.replacen(from, to, 1)).unwrap();

@@ -5,13 +5,12 @@
 //! losing it is harmless, and invalid records in it are ignored.
 
 use super::record::{AddressRecord, RECORD_BYTES_MAX, RecordError, SignedRecord};
-use smt_base::durable;
+use smt_base::version::{Format, FormatError, optional};
 use smt_consensus::{Network, Roster};
 use smt_gossip::PeerId;
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Canonical as _, Digest, PublicKey, ShardAddress, Signer};
 use std::collections::BTreeMap;
-use std::io;
 use std::net::SocketAddr;
 use std::ops::Bound;
 use std::path::Path;
@@ -23,6 +22,7 @@ pub const PAGE_MAX: usize = 64;
 pub const FILE: &str = "addresses";
 const FILE_RECORDS_MAX: usize = 1 << 20;
 const FILE_BYTES_MAX: usize = FILE_RECORDS_MAX * RECORD_BYTES_MAX;
+const FORMAT: Format = Format::new("list of addresses", 1).up_to(FILE_BYTES_MAX);
 
 /// The known address records.
 #[derive(Debug)]
@@ -159,13 +159,9 @@ impl Records {
     /// decoded at all. A record whose key has since lost its seat is skipped, but not counted.
     ///
     /// # Errors
-    /// An error of the file system. A missing file counts as empty.
-    pub fn load(&self, dir: &Path) -> io::Result<usize> {
-        let bytes = match durable::read(&dir.join(FILE), FILE_BYTES_MAX) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(0),
-            Err(error) => return Err(error),
-        };
+    /// The file cannot be read, or has a later version. A missing file counts as empty.
+    pub fn load(&self, dir: &Path) -> Result<usize, FormatError> {
+        let Some(bytes) = optional(FORMAT.read(&dir.join(FILE)))? else { return Ok(0) };
         let Ok(kept) = Bounded::<Bounded<u8, RECORD_BYTES_MAX>, FILE_RECORDS_MAX>::from_bytes(
             &bytes,
             FILE_BYTES_MAX,
@@ -181,8 +177,8 @@ impl Records {
     /// Atomically replaces the file in `dir` with the records whose keys still hold their seats.
     ///
     /// # Errors
-    /// An error of the file system. The old file is then unchanged.
-    pub fn save(&self, dir: &Path) -> io::Result<()> {
+    /// The file cannot be written, or has a later version. It is then unchanged.
+    pub fn save(&self, dir: &Path) -> Result<(), FormatError> {
         let newest = self.newest.read().unwrap_or_else(PoisonError::into_inner);
         let all: Vec<Vec<u8>> = newest
             .values()
@@ -190,7 +186,7 @@ impl Records {
             .map(smt_types::Canonical::to_bytes)
             .collect();
         drop(newest);
-        durable::replace(&dir.join(FILE), &all.to_bytes())
+        FORMAT.replace(&dir.join(FILE), &all.to_bytes())
     }
 }
 

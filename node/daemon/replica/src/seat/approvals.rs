@@ -8,11 +8,12 @@
 use super::request::Fingerprint;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_base::durable;
+use smt_base::version::{Format, FormatError, optional};
 use smt_types::{Budgets, Canonical as _, Epoch, Reconfiguration, Rules};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
-const BYTES_MAX: usize = 1024;
+const FORMAT: Format = Format::new("approval", 1);
 
 /// What the operator has approved, and for how long.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -89,11 +90,10 @@ impl Approvals {
     /// Writes an approval durably, replacing any earlier approval with the same file name.
     ///
     /// # Errors
-    /// An error of the file system.
+    /// An error of the file system, or the existing file has a later version.
     pub fn write(&self, approval: &Approval) -> io::Result<()> {
         let file = self.file(Name::from(&approval.change));
-        durable::make_dir(&self.dir)?;
-        durable::replace(&file, &approval.to_bytes())?;
+        FORMAT.replace(&file, &approval.to_bytes()).map_err(io::Error::other)?;
         // Give the files to the owner of the state directory, because operators often work as root
         // while the node runs as its own user. The folder goes first, because the file gets the
         // folder's owner.
@@ -104,27 +104,30 @@ impl Approvals {
     /// Deletes an approval durably. Returns whether there was one.
     ///
     /// # Errors
-    /// An error of the file system.
+    /// An error of the file system, or the existing file has a later version.
     pub fn remove(&self, name: Name) -> io::Result<bool> {
+        FORMAT.may_replace(&self.file(name)).map_err(io::Error::other)?;
         match fs::remove_file(self.file(name)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
             removed => removed.and_then(|()| durable::sync_dir(&self.dir)).map(|()| true),
         }
     }
 
-    /// Reads all approvals, ordered by when they expire. Files that cannot be read, or whose name
-    /// does not match their content, are skipped.
-    #[must_use]
-    pub fn read(&self) -> Vec<Approval> {
-        let read = |entry: fs::DirEntry| {
-            let approval =
-                Approval::from_bytes(&durable::read(&entry.path(), BYTES_MAX).ok()?, BYTES_MAX)
-                    .ok()?;
-            (entry.path() == self.file(Name::from(&approval.change))).then_some(approval)
-        };
-        let mut all: Vec<Approval> =
-            fs::read_dir(&self.dir).into_iter().flatten().flatten().filter_map(read).collect();
+    /// Reads all approvals, ordered by when they expire.
+    ///
+    /// # Errors
+    /// A file cannot be read, or its name does not match its content.
+    pub fn read(&self) -> Result<Vec<Approval>, FormatError> {
+        let unlisted = |source| FormatError::Read("approvals in", self.dir.clone(), source);
+        let mut all = Vec::new();
+        for file in durable::list(&self.dir).map_err(unlisted)? {
+            // The node or a command may have deleted the file since it was listed.
+            let Some(bytes) = optional(FORMAT.read(&file))? else { continue };
+            let approval = Approval::from_bytes(&bytes, bytes.len()).ok();
+            let approval = approval.filter(|found| file == self.file(Name::from(&found.change)));
+            all.push(approval.ok_or_else(|| FORMAT.invalid(&file, "delete it and approve again"))?);
+        }
         all.sort_by_key(|approval| (approval.lapses, approval.to_bytes()));
-        all
+        Ok(all)
     }
 }

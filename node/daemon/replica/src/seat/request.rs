@@ -7,15 +7,14 @@
 use serde::Deserialize;
 use smt_base::durable;
 use smt_base::text::without_0x;
+use smt_base::version::{Format, FormatError};
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, PublicKey, ReplicaIndex, ReplicaKeys};
-use std::path::{Path, PathBuf};
+use std::fmt;
+use std::path::Path;
 use std::str::FromStr;
-use std::{fmt, io};
 
-const VERSION: u32 = 1;
-
-const BYTES_MAX: usize = 4096;
+const FORMAT: Format = Format::new("request for a seat", 1);
 
 /// The first 80 bits of an ed25519 key, for people to compare. A replica also has a second key, on
 /// the BabyJubJub curve. The ed25519 key signs the second key in the proof of possession, so the
@@ -65,24 +64,6 @@ pub struct Request {
     pub keys: ReplicaKeys,
 }
 
-/// Why a request cannot be used.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum RequestError {
-    /// The file has a format version that this release cannot read.
-    #[error(transparent)]
-    Version(#[from] smt_base::version::Unsupported),
-    /// An error of the file system.
-    #[error("{0} the request {file}", file = .1.display())]
-    Io(&'static str, PathBuf, #[source] io::Error),
-    /// The file's content is invalid.
-    #[error("{file} is no request for a seat: {1}", file = .0.display())]
-    Malformed(PathBuf, String),
-    /// The proof of possession is invalid, so the author may not have the secret keys.
-    #[error("{} does not prove possession of its keys: it is damaged or forged", .0.display())]
-    NotPossessed(PathBuf),
-}
-
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Fields {
@@ -104,48 +85,38 @@ impl Request {
     /// Writes the request to a new file.
     ///
     /// # Errors
-    /// [`RequestError::Io`], also if the file exists.
-    pub fn create(&self, file: &Path) -> Result<(), RequestError> {
+    /// The file exists, or cannot be written.
+    pub fn create(&self, file: &Path) -> Result<(), FormatError> {
         let Request { genesis_hash, node: NodeId { shard, replica }, keys } = self;
         let (genesis, keys) = (genesis_hash.to_hex(), hex::encode(keys.to_bytes()));
         let text = format!(
             "# A request for a seat, for `smt-node seat approve`. It holds no secret.\nversion = \
-             {VERSION}\ngenesis = \"{genesis}\"\nshard = \"{shard}\"\nreplica = {replica}\nkeys = \
-             \"{keys}\"\n"
+             {}\ngenesis = \"{genesis}\"\nshard = \"{shard}\"\nreplica = {replica}\nkeys = \
+             \"{keys}\"\n",
+            FORMAT.version
         );
-        durable::create(file, text.as_bytes())
-            .map_err(|source| RequestError::Io("writing", file.to_owned(), source))
+        durable::create(file, text.as_bytes()).map_err(FORMAT.unwritable(file))
     }
 
     /// Reads a file and checks its proof of possession.
     ///
     /// # Errors
-    /// [`RequestError`].
-    pub fn read(file: &Path) -> Result<Request, RequestError> {
-        let bytes = durable::read(file, BYTES_MAX)
-            .map_err(|source| RequestError::Io("reading", file.to_owned(), source))?;
-        smt_base::version::check_toml(file, &bytes, VERSION)?;
-        let request = Request::parse(&bytes)
-            .map_err(|detail| RequestError::Malformed(file.to_owned(), detail))?;
-        if request.keys.are_possessed() {
-            Ok(request)
-        } else {
-            Err(RequestError::NotPossessed(file.to_owned()))
-        }
+    /// [`FormatError`].
+    pub fn read(file: &Path) -> Result<Request, FormatError> {
+        Request::parse(&FORMAT.toml(file)?).map_err(|detail| FORMAT.invalid(file, detail))
     }
 
-    fn parse(bytes: &[u8]) -> Result<Request, String> {
-        let text = smt_base::text::decode(bytes).map_err(|error| error.to_string())?;
-        // Report only the message. The full error quotes a line, which would leak a secret if a key
-        // file was passed by mistake.
-        let fields: Fields = toml::from_str(text).map_err(|error| error.message().to_owned())?;
+    fn parse(fields: &Fields) -> Result<Request, String> {
         let genesis_hash =
             Digest::from_hex(&fields.genesis).ok_or("genesis is not 64 hex digits")?;
         let shard = fields.shard.parse().map_err(|error| format!("shard: {error}"))?;
         let keys =
             hex::decode(without_0x(&fields.keys)).map_err(|error| format!("keys: {error}"))?;
         let keys =
-            ReplicaKeys::from_bytes(&keys, BYTES_MAX).map_err(|error| format!("keys: {error}"))?;
+            ReplicaKeys::from_bytes(&keys, keys.len()).map_err(|error| format!("keys: {error}"))?;
+        if !keys.are_possessed() {
+            return Err("it does not prove possession of its keys: it is damaged or forged".into());
+        }
         Ok(Request {
             genesis_hash,
             node: NodeId { shard, replica: ReplicaIndex(fields.replica) },
@@ -174,6 +145,6 @@ mod tests {
         Request { keys: ReplicaKeys { ed25519: request.keys.ed25519, ..other }, ..request }
             .create(&forged)
             .unwrap();
-        assert!(matches!(Request::read(&forged), Err(RequestError::NotPossessed(_))));
+        assert!(Request::read(&forged).unwrap_err().to_string().contains("prove possession"));
     }
 }

@@ -18,7 +18,7 @@ use smt_types::seat::MAX_APPROVALS;
 use smt_types::{Budgets, Epoch, PublicKey, Reconfiguration, Rules, Signer as _, Succession};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -40,6 +40,8 @@ pub struct SeatService {
 struct Known {
     candidates: Candidates,
     approvals: Vec<ApprovalStatus>,
+    /// Why the approvals could not be read the last time, so that it is logged only once.
+    problem: Option<String>,
 }
 
 impl SeatService {
@@ -73,7 +75,7 @@ impl SeatService {
             return;
         }
         let behind = self.handle.status().epoch.saturating_sub(progress.decided.0);
-        let Known { candidates, approvals } = &mut *self.known();
+        let Known { candidates, approvals, .. } = &mut *self.known();
         let is_approved = |key: &PublicKey| {
             approvals
                 .iter()
@@ -121,7 +123,12 @@ impl SeatService {
         decided: Epoch,
     ) {
         let mut statuses: Vec<ApprovalStatus> = Vec::new();
-        for approval in folder.read() {
+        let read = folder.read().map_err(|error| smt_base::output::chain(&error));
+        let before = std::mem::replace(&mut self.known().problem, read.as_ref().err().cloned());
+        if let Some(problem) = read.as_ref().err().filter(|now| before.as_ref() != Some(now)) {
+            error!("{problem}. Until that is mended, this replica approves no change");
+        }
+        for approval in read.unwrap_or_default() {
             let name = Name::from(&approval.change);
             if let Some(reason) = obsolete_reason(&approval, succession, present, decided) {
                 match folder.remove(name) {

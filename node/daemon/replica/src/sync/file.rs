@@ -19,6 +19,7 @@
 //! against its committee's signatures. While a state is being fetched, the file has no end record,
 //! and a partial last record is removed after a crash.
 
+use smt_base::version::{Format, Unsupported};
 use smt_ledger::snapshot::{MAX_CHUNK_BYTES, MAX_MANIFEST_BYTES, Manifest, Outbox, StateChunk};
 use smt_types::credit::Stretch;
 use smt_types::message::MAX_MESSAGE_BYTES;
@@ -30,6 +31,8 @@ use std::path::{Path, PathBuf};
 
 /// The first bytes of a snapshot, which include the format's version.
 const MAGIC: &[u8; 16] = b"smt-snapshot 1\n\0";
+
+const FORMAT: Format = Format::new("snapshot", 1);
 
 const BODY_BYTES_MAX: usize = 320 << 20;
 
@@ -71,7 +74,7 @@ pub enum FileError {
     Magic(PathBuf),
     /// The file has a format version that this release cannot read.
     #[error(transparent)]
-    Version(#[from] smt_base::version::Unsupported),
+    Version(#[from] Unsupported),
     /// The file is incomplete.
     #[error("the snapshot {} is incomplete: it ends after {bytes} bytes", file.display())]
     Torn {
@@ -119,10 +122,6 @@ impl Part {
     }
 }
 
-fn version(magic: &[u8]) -> Option<u32> {
-    str::from_utf8(magic).ok()?.strip_prefix("smt-snapshot ")?.lines().next()?.parse().ok()
-}
-
 /// Reads a snapshot's records in order. It decodes them, but does not verify them.
 pub struct Reader {
     file: PathBuf,
@@ -145,14 +144,10 @@ impl Reader {
                 Ok(Reader { file: file.to_owned(), input, at: 16, count: 0 })
             }
             Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(failed(error)),
-            _ => Err(
-                match version(&magic).zip(version(MAGIC)).filter(|(found, known)| found != known) {
-                    Some((found, known)) => {
-                        smt_base::version::Unsupported::new(file, found, known).into()
-                    }
-                    None => FileError::Magic(file.to_owned()),
-                },
-            ),
+            _ => {
+                FORMAT.check(file, &magic)?;
+                Err(FileError::Magic(file.to_owned()))
+            }
         }
     }
 

@@ -8,14 +8,15 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::wire::{Hex32, HexBytes};
 use smt_base::host::{client_networks, network_name};
 use smt_base::output::duration;
-use smt_base::version::Version;
+use smt_base::version::{Format, Version};
 use smt_genesis::shape::FAUCET_MAX;
 use smt_types::{Address, Amount, Canonical as _, Seq, SignedPayment};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-pub(super) const VERSION: u32 = 1;
+/// The limit is several times the size of the largest possible book.
+pub(super) const FORMAT: Format = Format::new("faucet's book", 1).up_to(8 << 20);
 
 const DAY_US: u64 = 86_400_000_000;
 
@@ -38,7 +39,7 @@ const DEVELOPMENT_PENDING_MAX: usize = 1_024;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Book {
-    version: Version<VERSION>,
+    version: Version<{ FORMAT.version }>,
     account: Option<Hex32>,
     /// The first seq that is neither signed nor used.
     next_seq: u64,

@@ -151,3 +151,29 @@ fn without_its_book_the_faucet_pays_nothing() {
     std::fs::write(&file, "{").unwrap();
     assert!(open(1, &bench.dir).err().unwrap().to_string().contains(FILE));
 }
+
+/// A book with a pending payment of 70.
+const VERSION_1: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/all/stored_formats/version-1/faucet.json");
+
+#[test]
+fn the_book_keeps_version_1() {
+    let changed = "a stored format has changed: add a version and a migration";
+    let mut bench = Bench::new();
+    let file = bench.dir.path().join(FILE);
+    bench.ask("192.0.2.1", 70).unwrap();
+    let [written, sample] = [file.as_path(), Path::new(VERSION_1)].map(std::fs::read_to_string);
+    assert_eq!(written.unwrap(), sample.unwrap(), "{changed}");
+    let pending = bench.faucet.pending(Seq(5));
+    bench.faucet = open(1, &bench.dir).expect(changed);
+    assert_eq!(bench.faucet.pending(Seq(5)), pending, "{changed}");
+    bench.refuses("192.0.2.1", 31, ErrorKind::FaucetLimit, "at most 30");
+}
+
+#[test]
+fn a_book_of_a_later_version_is_refused_as_such() {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join(FILE), r#"{"version":2,"novel":true}"#).unwrap();
+    let error = smt_base::output::chain(&open(1, &dir).err().unwrap());
+    assert!(error.contains("faucet.json has format version 2") && error.contains("newer release"));
+}

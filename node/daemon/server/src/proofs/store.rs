@@ -17,7 +17,8 @@ use crate::node::Node;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{Decimal, HexBytes, ShardWord};
-use smt_base::durable;
+use smt_base::output::chain;
+use smt_base::version::{Format, optional};
 use smt_consensus::stored;
 use smt_consensus::verify::Refused;
 use smt_genesis::{LightKey, NetworkKey};
@@ -25,16 +26,14 @@ use smt_proofs::{Held, Refusal, RoundProof, Rounds, Top};
 use smt_types::claim::{Tiling, TriangleProof};
 use smt_types::{Epoch, ShardAddress, SnapshotHeader};
 use smt_zk::{Keys, Origin};
-use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 /// The name of the proofs' file in the state directory. The file contains replies of
 /// `smt_getTriangleProof`, from the `Step` up to the root.
 const FILE: &str = "proven.json";
-/// The maximum size of the proofs' file, in bytes. In a network with the most levels, the file has
-/// about 80 KB.
-const FILE_BYTES_MAX: usize = 1 << 20;
+/// In a network with the most levels, the file has about 80 KB.
+const FORMAT: Format = Format::new("newest proof", 1);
 
 /// Another shard in this node's smallest triangle counts as silent once its newest header is this
 /// many epochs old, and at least [`SILENCE_US_MIN`] microseconds old.
@@ -245,11 +244,10 @@ impl ProofStore {
                 top.lower.iter().chain([&top.global]).map(RoundProof::to_wire).collect();
             // A lost file only costs a request to another replica, so a full disk is no reason to
             // refuse a proof.
-            if let Err(error) = durable::replace(
-                &self.proven_file(),
-                &serde_json::to_vec(&path).unwrap_or_default(),
-            ) {
-                tracing::warn!(%error, "cannot store the newest proof");
+            if let Err(error) =
+                FORMAT.replace(&self.proven_file(), &serde_json::to_vec(&path).unwrap_or_default())
+            {
+                tracing::warn!(error = chain(&error), "cannot store the newest proof");
             }
         }
         Ok(is_taken)
@@ -354,12 +352,8 @@ impl ProofStore {
     }
 
     pub(crate) fn restore_proof(&self) {
-        let stored = match durable::read(&self.proven_file(), FILE_BYTES_MAX) {
-            Ok(bytes) => serde_json::from_slice::<Vec<schema::TriangleProof>>(&bytes)
-                .map_err(|error| error.to_string()),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return,
-            Err(error) => Err(error.to_string()),
-        };
+        let stored = optional(FORMAT.json::<Vec<_>>(&self.proven_file()));
+        let stored = stored.map(Option::unwrap_or_default).map_err(|error| chain(&error));
         let restore = |wire: &schema::TriangleProof| {
             self.check_proof(wire)?.map_or(Ok(()), |checked| self.keep_proof(&checked).map(drop))
         };

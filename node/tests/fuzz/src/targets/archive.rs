@@ -58,6 +58,9 @@ pub(crate) fn segment(bytes: &[u8]) -> Answer {
     match with_file("segment", bytes, |file| Segment::open(file, &trust)?.verify(&trust, |_| ())) {
         Ok(()) => Ok("verified".to_owned()),
         Err(ArchiveError::Invalid { flaw, .. }) => Err(text(flaw)),
+        Err(ArchiveError::File { source, .. }) if source.to_string().contains("newer release") => {
+            Err("a later version".to_owned())
+        }
         Err(other) => panic!("the bytes of a file have caused this error: {other}"),
     }
 }
