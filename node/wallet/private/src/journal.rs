@@ -374,12 +374,7 @@ mod tests {
         let samples =
             concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/all/stored_formats/version-1");
         let samples = std::fs::read_to_string(format!("{samples}/journal")).unwrap();
-        assert_eq!(
-            samples.lines().count(),
-            paths.len(),
-            "{:?}",
-            paths.map(|path| (hex::encode(std::fs::read(&path).unwrap()), path))
-        );
+        assert_eq!(samples.lines().count(), paths.len());
         for (path, line) in paths.iter().zip(samples.lines()) {
             let (name, sample) = line.split_once(' ').unwrap();
             assert_eq!(*path, dir.path().join(name), "{changed}");

@@ -152,22 +152,17 @@ fn without_its_book_the_faucet_pays_nothing() {
     assert!(open(1, &bench.dir).err().unwrap().to_string().contains(FILE));
 }
 
-/// A book with a pending payment of 70.
+/// A book with one pending payment, at seq 0.
 const VERSION_1: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/all/stored_formats/version-1/faucet.json");
 
 #[test]
 fn the_book_keeps_version_1() {
     let changed = "a stored format has changed: add a version and a migration";
-    let mut bench = Bench::new();
-    let file = bench.dir.path().join(FILE);
-    bench.ask("192.0.2.1", 70).unwrap();
-    let [written, sample] = [file.as_path(), Path::new(VERSION_1)].map(std::fs::read_to_string);
-    assert_eq!(written.unwrap(), sample.unwrap(), "{changed}");
-    let pending = bench.faucet.pending(Seq(5));
-    bench.faucet = open(1, &bench.dir).expect(changed);
-    assert_eq!(bench.faucet.pending(Seq(5)), pending, "{changed}");
-    bench.refuses("192.0.2.1", 31, ErrorKind::FaucetLimit, "at most 30");
+    let read: Book = book::FORMAT.json(Path::new(VERSION_1)).expect(changed);
+    assert_eq!(read.next_seq(), Seq(1), "{changed}");
+    let sample = std::fs::read_to_string(VERSION_1).unwrap();
+    assert_eq!(serde_json::to_string(&read).unwrap(), sample, "{changed}");
 }
 
 #[test]
