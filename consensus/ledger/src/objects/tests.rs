@@ -18,6 +18,7 @@ mod messages;
 mod outbound;
 mod quotas;
 mod replay;
+mod rules_1;
 mod sdk;
 mod tables;
 mod zk;
