@@ -10,10 +10,6 @@ use smt_types::header::{ChannelChange, ChannelChanges};
 use smt_types::{Bounded, Canonical, Digest, Domain, ShardAddress, hash};
 use std::collections::BTreeMap;
 
-/// The length of an encoded [`ChannelPair`]: two channels, each with a count, a sum of money and a
-/// digest.
-pub(crate) const PAIR_BYTES: usize = 2 * (8 + 16 + 32);
-
 /// The two channels for credits between this shard and one other shard, the peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct ChannelPair {

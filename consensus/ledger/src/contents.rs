@@ -80,7 +80,7 @@ impl ShardLedger {
         if !ascends(&accounts, |(address, _)| *address)
             || !rows.is_sorted_by(|(one, _), (next, _)| one < next)
         {
-            return Err(LedgerError::Record { kind: "state", source: None });
+            return Err(LedgerError::Record { kind: "state" });
         }
         ShardLedger::at_start(shard, genesis, accounts, rows.into_iter().collect(), position)
     }

@@ -1,7 +1,7 @@
 //! The errors of building or loading a shard's ledger.
 
+use smt_types::ShardAddress;
 use smt_types::genesis::GenesisError;
-use smt_types::{Canonical, DecodeError, ShardAddress};
 
 /// Why a ledger cannot be built from a genesis or from a store.
 #[derive(Debug, thiserror::Error)]
@@ -39,25 +39,10 @@ pub enum LedgerError {
         /// The shard that was requested.
         want: ShardAddress,
     },
-    /// A record of the store is damaged.
+    /// A record does not fit the other records of the store.
     #[error("damaged {kind} record in the ledger's store")]
     Record {
         /// The kind of record that was expected.
         kind: &'static str,
-        /// The decoding error, or `None` for other damage, such as a malformed key.
-        #[source]
-        source: Option<DecodeError>,
     },
-}
-
-pub(crate) fn wrong_key(kind: &'static str) -> LedgerError {
-    LedgerError::Record { kind, source: None }
-}
-
-pub(crate) fn read<T: Canonical>(
-    kind: &'static str,
-    bytes: &[u8],
-    max: usize,
-) -> Result<T, LedgerError> {
-    T::from_bytes(bytes, max).map_err(|source| LedgerError::Record { kind, source: Some(source) })
 }

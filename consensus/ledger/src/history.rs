@@ -25,14 +25,21 @@ mod postings;
 pub use body::{Body, RanEntry};
 pub use postings::{Posting, Reason, postings};
 
-use smt_consensus::ports::{Column, Reader, Write};
-use smt_consensus::stored;
+use smt_consensus::ports::{Reader, Write};
 use smt_trie::{
     History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, PROOF_BYTES_MAX, Settings, Trie,
 };
 pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError};
 use smt_types::proof::{RECORD_LEAF, StateParts, slot_key};
 use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
+
+smt_consensus::declare_rows! {
+    /// The hash of each complete subtree of the history, by its height and index.
+    pub(crate) HISTORY_NODES in HistoryNode: (u8, u64) => smt_trie::Hash;
+    /// The components of the state root after a cut, and the root of the cut's transactions if this
+    /// replica has executed the cut. Pruning deletes a row together with the cut's votes.
+    pub PARTS in Parts: Epoch => (StateParts, Option<TransactionsRoot>);
+}
 
 /// The number of transactions from which an epoch's trie is split into partitions that can be
 /// hashed in parallel. For smaller epochs, that is not worth the overhead.
@@ -222,42 +229,14 @@ impl HistoryNodes for StoredHistory<'_> {
     }
 
     fn node(&self, height: u8, index: u64) -> Option<smt_trie::Hash> {
-        self.reader.get(Column::HistoryNode, &node_key(height, index))?.try_into().ok()
+        HISTORY_NODES.get(self.reader, (height, index))
     }
 }
 
-/// Returns the write that stores the hash of a complete subtree of the history.
-#[must_use]
-pub fn node_write(height: u8, index: u64, hash: &smt_trie::Hash) -> Write {
-    Write { column: Column::HistoryNode, key: node_key(height, index), value: Some(hash.to_vec()) }
-}
-
-fn node_key(height: u8, index: u64) -> Vec<u8> {
-    [&[height][..], &index.to_be_bytes()].concat()
-}
-
-pub(crate) fn parts_write(
-    epoch: Epoch,
-    parts: StateParts,
-    transactions: Option<TransactionsRoot>,
-) -> Write {
-    stored::put(Column::Parts, stored::epoch_key(epoch), &(parts, transactions))
-}
-
-/// Reads the components of the state root after the cut of `epoch`, and the root of the cut's
-/// transactions if this replica has executed the cut. Pruning deletes this data together with the
-/// cut's votes, and the result is then `None`.
-#[must_use]
-pub fn stored_parts(
-    reader: &dyn Reader,
-    epoch: Epoch,
-) -> Option<(StateParts, Option<TransactionsRoot>)> {
-    let row = reader.get(Column::Parts, &stored::epoch_key(epoch))?;
-    Canonical::from_bytes(&row, row.len()).ok()
-}
-
 pub(crate) fn extend(history: &mut History, transactions: &Transactions, writes: &mut Vec<Write>) {
-    let write = |height, index, hash: &smt_trie::Hash| writes.push(node_write(height, index, hash));
+    let write = |height, index, hash: &smt_trie::Hash| {
+        writes.push(HISTORY_NODES.put((height, index), hash))
+    };
     history.append_with(&transactions.entry().0, write).expect("no shard lives for 2^48 epochs");
 }
 
@@ -270,6 +249,7 @@ pub fn commitment(history: &History) -> Digest {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use smt_consensus::{Column, Unreadable};
     use smt_trie::HistoryLog;
     use smt_types::crypto::{JubSecretKey, SecretKey};
     use smt_types::proof::StateParts;
@@ -311,6 +291,9 @@ mod tests {
             }
             fn range(&self, _: Column, _: &[u8], _: &[u8], _: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
                 Vec::new()
+            }
+            fn unreadable(&self, row: Unreadable) {
+                panic!("{row}");
             }
         }
         let (mut history, mut store) = (History::new(), Written(Vec::new()));

@@ -13,11 +13,11 @@ use crate::saved::{Extent, Saved};
 use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
-use crate::undo::Undo;
+use crate::undo::{UNDO, Undo};
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
-    ApplyError, Arrivals, Column, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges,
+    ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges,
     RequestKey, Runner, Snapshot, Task, Unpaid, Write, recorded,
 };
 use smt_consensus::routes::Routes;
@@ -345,7 +345,8 @@ impl ShardLedger {
         let (history, levels) = (self.history.clone(), self.levels.clone());
         let (rules, log) = (self.objects.rules(), self.objects.parts().1);
         let ShardLedger { shard, limits, fee_account, epoch, .. } = *self;
-        Meta { shard, limits, fee_account, epoch, history, levels, saved, rules, log }.write()
+        let meta = Meta { shard, limits, fee_account, epoch, history, levels, saved, rules, log };
+        store::META.put((), &meta)
     }
 
     fn base(&self) -> Base<'_> {
@@ -380,7 +381,7 @@ impl ShardLedger {
         let channels =
             plan.channels.keys().map(|peer| (*peer, self.channels.get(peer).copied())).collect();
         let undo = Undo { epoch, accounts: before, rows: take(&mut objects.old_rows), channels };
-        writes.push(undo.write());
+        writes.push(UNDO.put(stored::undo_key(undo.epoch), &undo));
         self.past.push(self.epoch, objects.time_us, parts, undo.accounts);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_channels(&mut self.outboxes, &mut self.cursors, &plan.channels)
@@ -389,16 +390,16 @@ impl ShardLedger {
         writes.extend(
             plan.outgoing
                 .iter()
-                .map(|(peer, parcel)| stored::put_parcel(Column::Outbox, *peer, parcel)),
+                .map(|(peer, parcel)| stored::put_parcel(stored::OUTBOX, *peer, parcel)),
         );
-        writes.extend(plan.channels.iter().map(|(peer, pair)| store::pair_write(*peer, pair)));
+        writes.extend(plan.channels.iter().map(|(peer, pair)| store::LINKS.put(*peer, pair)));
         let rows = self.objects.finish(epoch, objects);
-        writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.extent.side, row)));
+        writes.extend(rows.into_iter().map(|row| self.saved.extent.side.write_object(row)));
         if let Some(rules) = rules {
             self.objects.change_rules(rules);
         }
         writes.push(self.meta_write(self.saved.extent));
-        writes.push(history::parts_write(epoch, self.parts(), Some(transactions.root())));
+        writes.push(history::PARTS.put(epoch, &(self.parts(), Some(transactions.root()))));
         let changes = channel_changes(&plan.channels);
         self.channels.extend(plan.channels);
         // A payment is displaced if this replica had applied it, but the cut has made it invalid,

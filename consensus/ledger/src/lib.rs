@@ -75,4 +75,4 @@ pub use smt_types::proof::{
     Account, AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES,
     ObjectProof, StateParts, VerifiedAccount,
 };
-pub use store::accounts;
+pub use store::{accounts, all_rows};

@@ -13,12 +13,11 @@
 //!    the old state's space.
 
 use crate::error::LedgerError;
-use crate::history;
+use crate::history::{HISTORY_NODES, PARTS};
 use crate::ledger::{CutParts, ShardLedger};
 use crate::saved::{Extent, Saved};
-use crate::store::{object_write, pair_write, read_channels, read_meta};
+use crate::store::{LINKS, read_channels, read_meta};
 use smt_consensus::ports::{Reader, Write};
-use smt_consensus::stored;
 use smt_types::ShardAddress;
 
 impl ShardLedger {
@@ -36,7 +35,7 @@ impl ShardLedger {
     /// store's state until [`ShardLedger::replacing`] is written too.
     pub fn bulk(&self) -> impl Iterator<Item = Write> {
         let (rows, side) = (self.live_objects().all(), self.saved.extent.side);
-        let rows = rows.map(move |(key, value)| object_write(side, (key, Some(value.to_vec()))));
+        let rows = rows.map(move |(key, value)| side.write_object((key, Some(value.to_vec()))));
         Extent::bulk(side, &self.trie).chain(rows)
     }
 
@@ -50,10 +49,9 @@ impl ShardLedger {
         reader: &dyn Reader,
     ) -> Result<impl Iterator<Item = Write>, LedgerError> {
         let spare = read_meta(shard, reader)?.saved.side.other();
-        let delete = move |column| {
-            stored::rows(reader, column, &[], &[]).map(move |(key, _)| stored::delete(column, key))
-        };
-        Ok([spare.accounts(), spare.objects()].into_iter().flat_map(delete))
+        let (accounts, objects) = (spare.accounts(), spare.objects());
+        let deleted = accounts.scan(reader).keys().map(|key| accounts.delete(key));
+        Ok(deleted.chain(objects.scan(reader).keys().map(|key| objects.delete(key))))
     }
 
     /// Makes all writes of this ledger go to the side that the store does not use.
@@ -73,16 +71,13 @@ impl ShardLedger {
     /// names the side in use.
     #[must_use]
     pub fn replacing(&self) -> Vec<Write> {
-        let channels = self.channels.iter().map(|(peer, pair)| pair_write(*peer, pair));
+        let channels = self.channels.iter().map(|(peer, pair)| LINKS.put(*peer, pair));
         let peaks = self
             .history
             .peaks()
-            .map(|(height, index, peak)| history::node_write(height, index, peak));
+            .map(|(height, index, peak)| HISTORY_NODES.put((height, index), peak));
         let meta = self.meta_write(Extent::whole(self.saved.extent.side, &self.trie));
-        channels
-            .chain(peaks)
-            .chain([history::parts_write(self.epoch, self.parts(), None), meta])
-            .collect()
+        channels.chain(peaks).chain([PARTS.put(self.epoch, &(self.parts(), None)), meta]).collect()
     }
 
     /// Loads the ledger of `shard` from a store, with a live state that equals the cut state.
@@ -99,14 +94,14 @@ impl ShardLedger {
         // A valid record has sums of exchanged money for each level of triangles above the shard,
         // and one element of the history for each epoch.
         if meta.levels.levels.len() != usize::from(shard.level()) {
-            return Err(LedgerError::Record { kind: "meta", source: None });
+            return Err(LedgerError::Record { kind: "meta" });
         }
         if meta.history.size() != meta.epoch.0 {
-            return Err(LedgerError::Record { kind: "meta", source: None });
+            return Err(LedgerError::Record { kind: "meta" });
         }
         let (saved, accounts) = Saved::load(meta.saved, reader)?;
         let channels = read_channels(shard, reader)?;
-        let rows = stored::rows(reader, meta.saved.side.objects(), &[], &[]);
+        let rows = meta.saved.side.objects().scan(reader).rows().map(|(key, value)| (key, value.0));
         let objects = (meta.rules, rows.collect(), meta.log);
         let parts = CutParts {
             limits: meta.limits,

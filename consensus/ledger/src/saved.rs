@@ -13,29 +13,50 @@
 //! whatever the size of the state. Loading reads about twice the size of the state, and uses the
 //! newest value of each account.
 //!
-//! | column | key | value |
-//! | --- | --- | --- |
-//! | `Account` | the row's number, u64 big endian | the [`Cursor`] after the row, and accounts with their values at that time; a deleted account is empty |
-//!
 //! The ledger's meta record (`store.rs`) is written in the same write set, and has the [`Extent`]
 //! of the log.
 
 use crate::account::Account;
-use crate::error::{LedgerError, read, wrong_key};
+use crate::error::LedgerError;
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::ports::{Column, Reader, Write};
-use smt_consensus::stored::{self, put};
+use smt_consensus::ports::{Reader, Write};
+use smt_consensus::stored::Rows;
 use smt_trie::Trie;
 use smt_types::{Address, Canonical};
 use std::collections::VecDeque;
+use std::io;
+
+smt_consensus::declare_rows! {
+    /// The log of accounts, by the number of the row.
+    ACCOUNTS in Account: u64 => Row;
+    SECOND_ACCOUNTS in SecondAccount: u64 => Row;
+    /// The objects' values at the newest cut, by the object's address followed by its own key.
+    OBJECTS in Object: Vec<u8> => ObjectValue;
+    SECOND_OBJECTS in SecondObject: Vec<u8> => ObjectValue;
+}
+
+/// The bytes that an object has stored. They fill their row, so they are encoded without a length.
+#[derive(Debug)]
+pub(crate) struct ObjectValue(pub(crate) Vec<u8>);
+
+impl BorshSerialize for ObjectValue {
+    fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        writer.write_all(&self.0)
+    }
+}
+
+impl BorshDeserialize for ObjectValue {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Self> {
+        let mut bytes = Vec::new();
+        reader.read_to_end(&mut bytes).map(|_| ObjectValue(bytes))
+    }
+}
 
 const PAGE_ACCOUNTS: usize = 1024;
 
 /// The minimum number of accounts that a cut sweeps. Without it, a lap in a quiet shard would take
 /// very many cuts, and the log would have as many rows.
 const SWEEP_MIN: usize = 64;
-
-const ROW_BYTES_MAX: usize = 1 << 30;
 
 /// One of the two places in a store for the rows of accounts and objects, of which one is in use.
 ///
@@ -53,12 +74,17 @@ impl Side {
         if self == Side::First { Side::Second } else { Side::First }
     }
 
-    pub(crate) fn accounts(self) -> Column {
-        if self == Side::First { Column::Account } else { Column::SecondAccount }
+    pub(crate) fn accounts(self) -> &'static Rows<u64, Row> {
+        if self == Side::First { ACCOUNTS } else { SECOND_ACCOUNTS }
     }
 
-    pub(crate) fn objects(self) -> Column {
-        if self == Side::First { Column::Object } else { Column::SecondObject }
+    pub(crate) fn objects(self) -> &'static Rows<Vec<u8>, ObjectValue> {
+        if self == Side::First { OBJECTS } else { SECOND_OBJECTS }
+    }
+
+    /// Returns the write that sets or deletes a value of an object.
+    pub(crate) fn write_object(self, (key, value): (Vec<u8>, Option<Vec<u8>>)) -> Write {
+        Write { column: self.objects().column, key, value }
     }
 }
 
@@ -66,7 +92,7 @@ impl Side {
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize,
 )]
-struct Cursor {
+pub(crate) struct Cursor {
     lap: u64,
     /// The first address that this lap has not passed.
     next: Address,
@@ -96,6 +122,7 @@ impl Cursor {
     }
 }
 
+/// The cursor after a row, and accounts with their values at that time. A deleted account is empty.
 type Row = (Cursor, Vec<(Address, Account)>);
 
 fn pages(trie: &Trie) -> impl Iterator<Item = Row> {
@@ -120,14 +147,8 @@ impl Extent {
     }
 
     pub(crate) fn bulk(side: Side, trie: &Trie) -> impl Iterator<Item = Write> {
-        (0u64..)
-            .zip(pages(trie))
-            .map(move |(number, row)| put(side.accounts(), row_key(number), &row))
+        (0u64..).zip(pages(trie)).map(move |(number, row)| side.accounts().put(number, &row))
     }
-}
-
-fn row_key(number: u64) -> Vec<u8> {
-    number.to_be_bytes().to_vec()
 }
 
 /// The in-memory summary of the account log in the store.
@@ -170,11 +191,11 @@ impl Saved {
             ahead.peek() != Some(&swept)
         });
         accounts.extend_from_slice(changed);
-        writes.push(put(side.accounts(), row_key(*end), &(cursor, accounts)));
+        writes.push(side.accounts().put(*end, &(cursor, accounts)));
         *end = end.saturating_add(1);
         self.cursors.push_back(cursor);
         while self.cursors.pop_front_if(|oldest| oldest.a_lap_later() <= cursor).is_some() {
-            writes.push(stored::delete(side.accounts(), row_key(*first)));
+            writes.push(side.accounts().delete(*first));
             *first = first.saturating_add(1);
         }
     }
@@ -185,16 +206,15 @@ impl Saved {
     ) -> Result<(Saved, Vec<(Address, Account)>), LedgerError> {
         let (mut cursors, mut accounts, mut numbers) =
             (VecDeque::new(), Vec::new(), extent.first..extent.end);
-        for (key, value) in stored::rows(reader, extent.side.accounts(), &[], &[]) {
-            if numbers.next().map(row_key) != Some(key) {
-                return Err(wrong_key("accounts"));
+        for (number, (cursor, mut row)) in extent.side.accounts().scan(reader).rows() {
+            if numbers.next() != Some(number) {
+                return Err(LedgerError::Record { kind: "accounts" });
             }
-            let (cursor, mut row): Row = read("accounts", &value, ROW_BYTES_MAX)?;
             cursors.push_back(cursor);
             accounts.append(&mut row);
         }
         if !numbers.is_empty() {
-            return Err(wrong_key("accounts"));
+            return Err(LedgerError::Record { kind: "accounts" });
         }
         // After reversing, the stable sort puts the newest value of each account first, and `dedup`
         // keeps the first.

@@ -8,12 +8,12 @@
 use crate::account::Account;
 use crate::channels::ChannelPair;
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::ports::{Column, Reader, Write};
+use smt_consensus::ports::Reader;
 use smt_consensus::stored;
-use smt_types::{Address, Canonical as _, Epoch, ShardAddress};
+use smt_types::{Address, Epoch, ShardAddress};
 
 /// The values that a cut has replaced. `None` stands for something that did not exist.
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Undo {
     pub(crate) epoch: Epoch,
     pub(crate) accounts: Vec<(Address, Option<Account>)>,
@@ -21,13 +21,13 @@ pub(crate) struct Undo {
     pub(crate) channels: Vec<(ShardAddress, Option<ChannelPair>)>,
 }
 
-impl Undo {
-    pub(crate) fn write(&self) -> Write {
-        stored::put(Column::Undo, stored::undo_key(self.epoch), self)
-    }
+smt_consensus::declare_rows! {
+    /// The cuts whose headers are not certified yet, by [`stored::undo_key`].
+    pub(crate) UNDO in Undo: u8 => Undo;
+}
 
+impl Undo {
     pub(crate) fn read(reader: &dyn Reader, epoch: Epoch) -> Option<Undo> {
-        let row = reader.get(Column::Undo, &stored::undo_key(epoch))?;
-        Undo::from_bytes(&row, row.len()).ok().filter(|undo| undo.epoch == epoch)
+        UNDO.get(reader, stored::undo_key(epoch)).filter(|undo| undo.epoch == epoch)
     }
 }

@@ -11,7 +11,7 @@
 //! store, and are never taken from peers. After these writes,
 //! [`Replica::recover`](crate::Replica::recover) rebuilds the state in memory.
 
-use crate::ports::{Column, Write};
+use crate::ports::Write;
 use crate::stored::{self, RemoteShard, StoredHeader};
 use smt_types::cut::Decision;
 use smt_types::header::CertifiedHeader;
@@ -27,19 +27,19 @@ pub fn cut(
     decision: &Decision,
 ) -> Vec<Write> {
     let CertifiedHeader { header, changes, .. } = certified;
-    let (shard, epoch) = (header.shard, header.epoch);
+    let epoch = header.epoch;
     let stored = StoredHeader { header: header.clone(), changes: changes.clone(), signed: None };
     let mut writes = vec![
-        stored::put(Column::Cut, stored::epoch_key(epoch), decision),
-        stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored),
-        stored::put(Column::Header, stored::shard_number_key(shard, epoch.0), certified),
-        stored::put_gap(before, epoch),
-        stored::put_fetched_position(decision.value.log.end.position),
+        stored::CUTS.put(epoch, decision),
+        stored::OWN_HEADERS.put(epoch, &stored),
+        stored::put_header(certified),
+        stored::GAPS.put(epoch, &before),
+        stored::FETCHED_POSITION.put((), &decision.value.log.end.position),
     ];
     // Store the peers' commit votes, as executing the cut would. Leave out our own vote, because
-    // our record in `Column::Seen` must show only a vote that we cast while running on this store.
+    // our record in `SEEN` must show only a vote that we cast while running on this store.
     let others = decision.commits.votes().filter(|vote| vote.replica != me);
-    writes.extend(others.map(|vote| stored::put(Column::Seen, vec![vote.replica.0], &vote)));
+    writes.extend(others.map(|vote| stored::SEEN.put(vote.replica, &vote)));
     writes
 }
 
@@ -54,24 +54,15 @@ pub fn outbox(
     consumed: u64,
     shown_by: Option<&CertifiedHeader>,
 ) -> Vec<Write> {
-    let key = stored::shard_key(destination);
-    let mut writes = vec![stored::put(
-        Column::Other,
-        key.clone(),
-        &RemoteShard { consumed, ..RemoteShard::default() },
-    )];
+    let remote = RemoteShard { consumed, ..RemoteShard::default() };
+    let mut writes = vec![stored::REMOTE_SHARDS.put(destination, &remote)];
     // The write above makes this replica forget the destination's headers. Without those headers,
     // it cannot serve peers the credits that it has received from that shard. So delete the record
     // of how far those credits are stored, and they will be fetched again.
-    writes.push(stored::delete(Column::InboxTip, key.clone()));
+    writes.push(stored::INBOX_TIPS.delete(destination));
     if let Some(certified) = shown_by {
-        let (shard, epoch) = (certified.header.shard, certified.header.epoch);
-        writes.push(stored::put(
-            Column::Header,
-            stored::shard_number_key(shard, epoch.0),
-            certified,
-        ));
-        writes.push(stored::put(Column::LastChange, key, &epoch));
+        writes.push(stored::put_header(certified));
+        writes.push(stored::LAST_CHANGES.put(destination, &certified.header.epoch));
     }
     writes
 }

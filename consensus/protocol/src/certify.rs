@@ -265,7 +265,7 @@ impl Certify {
     /// Returns whether this replica should fetch a batch or its certificate.
     pub(crate) fn lacks(&self, reader: &dyn Reader, digest: &Digest) -> bool {
         let Some(state) = self.batches.get(digest) else {
-            return !stored::has_batch(reader, digest);
+            return !stored::BATCHES.has(reader, *digest);
         };
         state.applied.values().any(|record| state.lacks(&record.bits))
             || !state.locked.is_subset(&state.certified)

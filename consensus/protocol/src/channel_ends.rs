@@ -13,7 +13,6 @@
 
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
-use crate::ports::Column;
 use crate::stored;
 use smt_types::ShardAddress;
 use smt_types::credit::Channel;
@@ -100,6 +99,6 @@ fn is_on_outbox(cx: &Cx<'_>, destination: ShardAddress, cursor: &Channel) -> boo
     if cursor.count >= end.count {
         return *cursor == end;
     }
-    stored::parcel(cx.reader, Column::Outbox, destination, cursor.count)
+    stored::parcel(cx.reader, stored::OUTBOX, destination, cursor.count)
         .is_some_and(|next| next.before() == *cursor)
 }

@@ -31,15 +31,15 @@ use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::Missing;
 use crate::planted::{Bug, planted};
-use crate::ports::{Column, Reader};
+use crate::ports::Reader;
 use crate::remote_headers::RemoteHeaders;
-use crate::stored;
+use crate::stored::{self, Parcels};
 use inbox::Inbox;
 use smt_types::credit::{ChainPart, Channel, Credit, CreditBundle, MAX_PARCEL_CREDITS, Parcel};
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{Report, SourceCount};
-use smt_types::{Amount, Canonical, CutValue, Epoch, ReplicaIndex, ShardAddress};
+use smt_types::{Amount, CutValue, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;
 
 /// The number of epochs to wait for an acknowledgement before requesting it. Credits are usually
@@ -402,7 +402,7 @@ impl Channels {
             }
             self.sent_headers
                 .insert(change.peer, SentHeader { epoch, sent: change.sent.count, at: cx.now });
-            cx.write(stored::put(Column::LastChange, stored::shard_key(change.peer), &epoch));
+            cx.write(stored::LAST_CHANGES.put(change.peer, &epoch));
             if let Some(to) =
                 cx.id.network.committee(change.peer).map(|committee| cx.id.counterpart(committee))
             {
@@ -447,12 +447,12 @@ pub fn own_header_for(
     here: ShardAddress,
     peer: ShardAddress,
 ) -> Option<CertifiedHeader> {
-    let changed = reader.get(Column::LastChange, &stored::shard_key(peer));
-    let changed = changed.and_then(|row| Epoch::from_bytes(&row, row.len()).ok());
+    let changed = stored::LAST_CHANGES.get(reader, peer);
     // Use the previous committee's last header if it is newer. Other shards accept no other header
     // of a closed committee, which is why that header lists all channels.
     let closing = stored::hand_overs(reader, here).pop().map(|last| last.header.epoch);
-    stored::header(reader, here, changed.max(closing)?)
+    stored::HEADERS
+        .get(reader, (here, changed.max(closing)?))
         .filter(|certified| certified.changes.with(peer).is_some())
 }
 
@@ -460,11 +460,11 @@ fn storage_of(
     here: ShardAddress,
     source: ShardAddress,
     destination: ShardAddress,
-) -> Option<(Column, ShardAddress)> {
+) -> Option<(Parcels, ShardAddress)> {
     if source == here {
-        Some((Column::Outbox, destination))
+        Some((stored::OUTBOX, destination))
     } else {
-        (destination == here).then_some((Column::Inbox, source))
+        (destination == here).then_some((stored::INBOX, source))
     }
 }
 
@@ -476,8 +476,8 @@ pub(crate) fn chain_part(
     first: u64,
     count: u64,
 ) -> Option<Message> {
-    let (column, peer) = storage_of(here, source, destination)?;
-    let parcels = stored::stretch(reader, column, peer, first, count)?;
+    let (rows, peer) = storage_of(here, source, destination)?;
+    let parcels = stored::stretch(reader, rows, peer, first, count)?;
     Some(Message::Chain(Box::new(ChainPart { source, parcels })))
 }
 
@@ -488,9 +488,10 @@ pub(crate) fn credits_for(
     (source, destination): (ShardAddress, ShardAddress),
     first: u64,
 ) -> Option<Message> {
-    let header = match storage_of(here, source, destination)? {
-        (Column::Outbox, _) => own_header_for(reader, here, destination)?,
-        _ => stored::linked_header(reader, source)?,
+    let header = if source == here {
+        own_header_for(reader, here, destination)?
+    } else {
+        stored::linked_header(reader, source).filter(|_| destination == here)?
     };
     Some(with_credits(reader, here, header, destination, first))
 }
@@ -506,8 +507,8 @@ fn with_credits(
 ) -> Message {
     let rows =
         storage_of(here, header.header.shard, destination).zip(header.changes.with(destination));
-    match rows.and_then(|((column, peer), change)| {
-        stored::stretch(reader, column, peer, first, change.sent.count)
+    match rows.and_then(|((rows, peer), change)| {
+        stored::stretch(reader, rows, peer, first, change.sent.count)
     }) {
         Some(parcels) => Message::Credits(Box::new(CreditBundle { header, destination, parcels })),
         None => Message::Header(Box::new(header)),

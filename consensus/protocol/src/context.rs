@@ -10,7 +10,7 @@ use crate::clocks::Clocks;
 use crate::config::{Network, Params};
 use crate::effect::{Effect, Effects, Event, Ignored};
 use crate::peer_clocks::{ClockStatus, PeerClocks};
-use crate::ports::{Column, Ledger, Reader, Write};
+use crate::ports::{Ledger, Reader, Write};
 use crate::stored;
 use crate::timeouts::{RoundTrip, RoundTrips, Wait};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
@@ -18,7 +18,8 @@ use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::Report;
 use smt_types::{
-    BatchNumber, Bounded, Committee, Digest, Epoch, ReplicaIndex, Signer, Slot, Succession, View,
+    BatchNumber, Bounded, Committee, Digest, Epoch, PublicKey, ReplicaIndex, Signer, Slot,
+    Succession, View,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -65,18 +66,14 @@ impl Identity {
         Ask::HandOvers(Bounded::truncated(vec![(self.node.shard, self.committee.since())]))
     }
 
-    /// Returns the database key in [`Column::Retired`] under which the store records that this
+    /// Returns the key in [`stored::RETIRED`] under which the store records that this
     /// replica has stopped signing for good.
     ///
-    /// It is empty for a signing key from genesis, and otherwise the public key. So retiring one
+    /// It is `None` for a signing key from genesis, and otherwise the public key. So retiring one
     /// signing key does not affect a later key of the same seat.
-    pub(crate) fn retired_row(&self) -> Vec<u8> {
+    pub(crate) fn retired_row(&self) -> Option<PublicKey> {
         let key = self.signer.key();
-        if self.succession.at(Epoch(0)).seats(self.seat.replica, &key) {
-            Vec::new()
-        } else {
-            key.as_bytes().to_vec()
-        }
+        (!self.succession.at(Epoch(0)).seats(self.seat.replica, &key)).then_some(key)
     }
 
     /// Returns whether the gateway and one voter are a quorum, as in a triad. A voter then has a
@@ -316,7 +313,7 @@ impl Cx<'_> {
     }
 
     pub(crate) fn numbered(&self, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
-        stored::number(self.reader, self.id.committee.since(), gateway, number)
+        stored::NUMBERS.get(self.reader, (self.id.committee.since(), gateway, number))
     }
 
     /// Returns whether the store's record of a gateway's batch number may have been pruned. This
@@ -327,8 +324,10 @@ impl Cx<'_> {
         // pruned number. The pruning thread deletes the record and raises the watermark in one
         // write. In the opposite order, we could read the old watermark and then find no record,
         // and conclude that the number is unused.
-        let is_below =
-            || stored::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
+        let is_below = || {
+            stored::WATERMARKS.get(self.reader, (self.id.committee.since(), gateway))
+                >= Some(number)
+        };
         self.numbered(gateway, number).is_none() && is_below()
     }
 
@@ -430,16 +429,17 @@ impl Cx<'_> {
         // Persist the decision even if voting has stopped already, because that earlier stop may
         // last only until the next restart.
         let row = self.id.retired_row();
-        if !self.me().is_follower() && stored::retired_at(self.reader, &row).is_none() {
-            self.write(stored::put(Column::Retired, row, &reason));
+        if !self.me().is_follower() && !stored::RETIRED.has(self.reader, row) {
+            self.write(stored::RETIRED.put(row, &reason));
             self.sync();
         }
         self.step_back(reason);
     }
 
     pub(crate) fn restore_misbehaviour(&mut self) {
-        let evidence = stored::evidence(self.reader)
-            .into_iter()
+        let evidence = stored::EVIDENCE
+            .scan(self.reader)
+            .values()
             .filter(|(known, _)| known.is_of(&self.id.committee));
         *self.misbehaviour = evidence.map(|(known, replica)| (replica, known.kind())).collect();
     }
@@ -453,8 +453,7 @@ impl Cx<'_> {
         {
             return;
         }
-        let id = evidence.id();
-        self.write(stored::put(Column::Evidence, id.0.to_vec(), &(&evidence, replica)));
+        self.write(stored::EVIDENCE.put_pair(evidence.id(), &evidence, &replica));
         self.broadcast(Message::Evidence(Box::new(evidence.clone())));
         self.event(Event::Evidence(Box::new(evidence), replica));
     }

@@ -435,7 +435,7 @@ impl EpochState {
         let decided = cx.ledger.epoch();
         if decided > Epoch(0)
             && let (Some(decision), Some(stored)) =
-                (stored::decision(cx.reader, decided), stored::own_header(cx.reader, decided))
+                (stored::decision(cx.reader, decided), stored::OWN_HEADERS.get(cx.reader, decided))
         {
             self.decided = decided;
             self.base = decision.value.digest();
@@ -462,9 +462,9 @@ impl EpochState {
         // the quorum's signatures for any of them.
         let oldest = decided.0.saturating_sub(OPEN_HEADERS_MAX as u64).saturating_add(1).max(1);
         for epoch in (oldest..=decided.0).map(Epoch) {
-            if stored::header(cx.reader, cx.me().shard, epoch).is_some() {
+            if stored::HEADERS.get(cx.reader, (cx.me().shard, epoch)).is_some() {
                 self.newest_certified = epoch;
-            } else if let Some(stored) = stored::own_header(cx.reader, epoch) {
+            } else if let Some(stored) = stored::OWN_HEADERS.get(cx.reader, epoch) {
                 self.open_headers.insert(epoch, OpenHeader::from(stored));
             }
         }
@@ -474,9 +474,9 @@ impl EpochState {
         }
         self.limit_signing(cx);
         certify.open_epoch = self.open_epoch(me);
-        let (changes, votes) =
-            (stored::view_changes(cx.reader, current), stored::cut_votes(cx.reader, current));
-        let prepared = stored::prepared(cx.reader, current).map(|(value, certificate)| {
+        let changes = stored::VIEW_CHANGES.scan(cx.reader).under(current).values().collect();
+        let votes = stored::CUT_VOTES.scan(cx.reader).under(current).values().collect();
+        let prepared = stored::PREPARED.get(cx.reader, current).map(|(value, certificate)| {
             self.values.insert(certificate.value, value);
             certificate
         });
@@ -484,7 +484,7 @@ impl EpochState {
         // Reload our own newest proposal, so that we neither reuse its stamp nor propose another
         // value in its view. The clocks advance to that stamp, unless it is so far ahead
         // (`Limit::Own`) that our wall clock must have been wrong.
-        if let Some(proposal) = stored::proposal(cx.reader) {
+        if let Some(proposal) = stored::PROPOSAL.get(cx.reader, ()) {
             cx.clocks.merge_within(
                 cx.now,
                 Limit::Own,

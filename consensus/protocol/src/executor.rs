@@ -6,7 +6,7 @@
 //! the [`Results`] back to the replica as an input. A replica has one job outstanding at a time,
 //! and ignores the results of any other job.
 
-use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
+use crate::ports::{Executed, ObjectChanges, Ran, Runner, Write};
 use crate::stored;
 use smt_types::Epoch;
 use smt_types::log::Entry;
@@ -62,10 +62,10 @@ impl Job {
         for Ran { ordinal, id, outcome, outputs } in
             executed.iter().flat_map(|executed| &executed.ran)
         {
-            writes.push(stored::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
+            writes.push(stored::OUTCOMES.put_pair(*id, ordinal, outcome));
             writes.extend(stored::put_cause(outputs, *id));
             if *outputs != Outputs::default() {
-                writes.push(stored::put(Column::Outcome, stored::outputs_key(id), outputs));
+                writes.push(stored::OUTPUTS.put(*id, outputs));
             }
         }
         // Index the operations by the objects that they have called, directly or through a program.
@@ -83,12 +83,10 @@ impl Job {
                     ordinals.entry(object).or_default().push(ran.ordinal);
                 }
             }
-            let key = |object| stored::object_log_key(object, entry.signed.header.position);
-            writes.extend(
-                ordinals.iter().map(|(object, ordinals)| {
-                    stored::put(Column::ObjectLog, key(object), ordinals)
-                }),
-            );
+            for (object, ordinals) in ordinals {
+                let key = (object, entry.signed.header.position);
+                writes.push(stored::OBJECT_LOG.put(key, &ordinals));
+            }
         }
         Results {
             id: self.id,

@@ -5,7 +5,7 @@
 //! ([`answer`]).
 
 use crate::config::ANSWER_BYTES;
-use crate::ports::{Column, Reader};
+use crate::ports::Reader;
 use crate::{channels, index, stored};
 use smt_types::credit::{ChainPart, Stretch};
 use smt_types::cut::Decision;
@@ -87,16 +87,18 @@ pub fn cut(
         Part::Decision(decision) => Some(Message::Decision(decision)),
         Part::Chain(part) => Some(Message::Chain(Box::new(part))),
         Part::Entry(position, term) => {
-            Some(Message::Entry(Box::new(stored::entry(reader, position, term)?), None))
+            Some(Message::Entry(Box::new(stored::ENTRIES.get(reader, (position, term))?), None))
         }
         Part::Excerpt(digest, bits) => stored_excerpt(reader, &digest, &bits),
-        Part::Header => Some(Message::Header(Box::new(stored::header(reader, here, epoch)?))),
+        Part::Header => {
+            Some(Message::Header(Box::new(stored::HEADERS.get(reader, (here, epoch))?)))
+        }
     };
     Some(parts.into_iter().chain(batches).chain([Part::Header]).skip(skip).filter_map(read))
 }
 
 fn stored_excerpt(reader: &dyn Reader, digest: &Digest, bits: &Bitmap) -> Option<Message> {
-    excerpt(stored::batch(reader, digest)?.0, bits, None)
+    excerpt(stored::BATCHES.get(reader, *digest)?.0, bits, None)
 }
 
 /// Returns the message with the payments `bits` of `source`. Returns `None` if one of them is
@@ -129,7 +131,7 @@ fn stretches(
     ends: &[u64],
 ) -> impl Iterator<Item = Stretch> {
     let first = ends.first().map_or(0, |end| end.saturating_sub(1));
-    let ending_at = move |count| stored::stretch(reader, Column::Inbox, source, first, count);
+    let ending_at = move |count| stored::stretch(reader, stored::INBOX, source, first, count);
     let earlier = move |later: &Stretch| ending_at(later.0.first()?.before().count);
     std::iter::successors(ends.last().copied().and_then(ending_at), earlier)
 }

@@ -6,11 +6,11 @@
 //! Writing all those rows together with a cut would delay the writes that follow. So they are
 //! written later:
 //!
-//! 1. The cut writes a single row to `Column::Unindexed`. This is its *manifest*, which lists the
+//! 1. The cut writes a single row to `UNINDEXED`. This is its *manifest*, which lists the
 //!    cut's payments and credits.
 //! 2. A timer writes the index rows in slices of about a thousand. No message depends on them, so
 //!    the node may commit them late ([`is_deferrable`]).
-//! 3. After the last slice, the manifest moves to `Column::Indexed`. Pruning uses it there to find
+//! 3. After the last slice, the manifest moves to `INDEXED`. Pruning uses it there to find
 //!    the cut's rows again ([`crate::prune`]).
 //!
 //! Until step 3 is committed, look-ups by id are answered from memory ([`UnindexedCut`]).
@@ -18,18 +18,12 @@
 use crate::context::{Cx, Timer};
 use crate::ports::{Column, JoinedPayment, Reader, Write, arrived, history_order, recorded};
 use crate::requests::{self, Requests};
-use crate::stored::{self, HistoryRow};
+use crate::stored::{self, HISTORY, HistoryRow, INDEXED, Manifest, UNINDEXED};
 use crate::table::Table;
-use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, Parcel};
-use smt_types::{
-    Address, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, SignedPayment, Slot,
-};
+use smt_types::{Address, Digest, Epoch, PaymentId, ShardAddress, SignedPayment, Slot};
 use std::collections::VecDeque;
 use std::hint::black_box;
-
-/// The size limit of a manifest, which covers the largest cut.
-const MAX_MANIFEST_BYTES: usize = 512 << 20;
 
 /// The approximate number of rows in a slice: as many as the store commits in a millisecond or two.
 const SLICE_ROWS: usize = 1024;
@@ -38,35 +32,13 @@ const SLICE_ROWS: usize = 1024;
 /// second.
 const PACE_US: u64 = 10_000;
 
-/// The stored list of a cut's payments and credits.
-#[derive(Debug, BorshSerialize, BorshDeserialize)]
-struct Manifest {
-    shard: ShardAddress,
-    /// The header digests of the cut's batches.
-    batches: Vec<Digest>,
-    /// The payments in the order of their slots, each as an index into `batches` and an index into
-    /// that batch.
-    payments: Vec<(u16, u16)>,
-    /// The parcels that the cut has consumed, by source shard. A parcel is identified by its end:
-    /// the number of credits in its channel up to and including that parcel.
-    parcels: Vec<(ShardAddress, Vec<u64>)>,
-    /// The payments and messages that this shard's objects have sent.
-    paid: Vec<Credit>,
-    fees: Option<Credit>,
-    has_histories: bool,
-}
-
 impl Manifest {
     /// Reads the manifest of a cut, whether or not the cut is indexed yet. A cut without payments,
     /// credits and fees has none.
     fn of(reader: &dyn Reader, epoch: Epoch) -> Option<Manifest> {
-        let key = stored::epoch_key(epoch);
-        // Another thread may move the manifest from `Unindexed` to `Indexed` between our two reads.
+        // Another thread may move the manifest from `UNINDEXED` to `INDEXED` between our two reads.
         // We read the columns in that same order, so that we cannot miss it.
-        let row = [Column::Unindexed, Column::Indexed]
-            .into_iter()
-            .find_map(|column| reader.get(column, &key))?;
-        Manifest::from_bytes(&row, MAX_MANIFEST_BYTES).ok()
+        UNINDEXED.get(reader, epoch).or_else(|| INDEXED.get(reader, epoch))
     }
 
     fn read_payments<T>(
@@ -75,7 +47,7 @@ impl Manifest {
         convert: impl Fn((u16, u16), &SignedPayment) -> T,
     ) -> Vec<T> {
         let batches: Vec<_> =
-            self.batches.iter().map(|digest| stored::batch(reader, digest)).collect();
+            self.batches.iter().map(|digest| stored::BATCHES.get(reader, *digest)).collect();
         let payment = |position: &(u16, u16)| {
             let (batch, _) = batches.get(usize::from(position.0))?.as_ref()?;
             Some(convert(*position, batch.payment(position.1)?))
@@ -86,7 +58,7 @@ impl Manifest {
     fn read_parcels(&self, reader: &dyn Reader) -> Vec<(ShardAddress, Vec<Parcel>)> {
         let read = |(source, ends): &(ShardAddress, Vec<u64>)| {
             let parcel =
-                |count: &u64| stored::parcel_ending_at(reader, Column::Inbox, *source, *count);
+                |count: &u64| stored::INBOX.get(reader, stored::parcel_key(*source, *count));
             (*source, ends.iter().filter_map(parcel).collect())
         };
         self.parcels.iter().map(read).collect()
@@ -201,13 +173,13 @@ impl UnindexedCut {
         }
     }
 
-    pub(crate) fn write(&self, column: Column) -> Write {
+    fn manifest(&self) -> Manifest {
         let ends = |parcels: &[Parcel]| parcels.iter().map(|parcel| parcel.after().count).collect();
         let parcels =
             self.consumed.iter().map(|(source, parcels)| (*source, ends(parcels))).collect();
         let payments = self.payments.iter().map(|payment| payment.position).collect();
         let UnindexedCut { shard, ref batches, ref paid, ref fees, has_histories, .. } = *self;
-        let manifest = Manifest {
+        Manifest {
             shard,
             batches: batches.clone(),
             payments,
@@ -215,13 +187,10 @@ impl UnindexedCut {
             paid: paid.clone(),
             fees: fees.clone(),
             has_histories,
-        };
-        stored::put(column, stored::epoch_key(self.epoch), &manifest)
+        }
     }
 
-    pub(crate) fn read(key: &[u8], value: &[u8], reader: &dyn Reader) -> Option<UnindexedCut> {
-        let epoch = Epoch(u64::from_be_bytes(*key.first_chunk::<8>()?));
-        let manifest = Manifest::from_bytes(value, MAX_MANIFEST_BYTES).ok()?;
+    pub(crate) fn read(epoch: Epoch, manifest: Manifest, reader: &dyn Reader) -> UnindexedCut {
         let joined = |position, SignedPayment { payment, .. }: &SignedPayment| JoinedPayment {
             slot: payment.slot(),
             id: payment.id(),
@@ -240,7 +209,7 @@ impl UnindexedCut {
             manifest.paid,
             manifest.fees,
         );
-        Some(UnindexedCut { has_histories: manifest.has_histories, ..cut })
+        UnindexedCut { has_histories: manifest.has_histories, ..cut }
     }
 
     pub(crate) fn positions(&self) -> impl Iterator<Item = (PaymentId, (Digest, u16))> {
@@ -272,8 +241,8 @@ impl UnindexedCut {
 
     fn write_slice(&mut self, mut write: impl FnMut(Write)) {
         if self.slice(&mut write) {
-            write(stored::delete(Column::Unindexed, stored::epoch_key(self.epoch)));
-            write(self.write(Column::Indexed));
+            write(stored::UNINDEXED.delete(self.epoch));
+            write(INDEXED.put(self.epoch, &self.manifest()));
         }
     }
 
@@ -288,16 +257,16 @@ impl UnindexedCut {
         let is_last = self.slice(|row| {
             // Request ids outlast their epoch.
             if row.column != Column::Request {
-                write(stored::delete(row.column, row.key));
+                write(Write::delete(row.column, row.key));
             }
         });
         if is_last {
             for (source, parcels) in &self.consumed {
                 let keys =
                     parcels.iter().map(|parcel| stored::parcel_key(*source, parcel.after().count));
-                keys.for_each(|key| write(stored::delete(Column::Inbox, key)));
+                keys.for_each(|key| write(stored::INBOX.delete(key)));
             }
-            write(stored::delete(Column::Indexed, stored::epoch_key(self.epoch)));
+            write(stored::INDEXED.delete(self.epoch));
         }
         is_last
     }
@@ -385,8 +354,9 @@ impl UnindexedCut {
 
     fn row(&self, row: Row) -> Option<Write> {
         let epoch = self.epoch;
-        let history = |key, row: HistoryRow| stored::put(Column::History, key, &row);
-        let credited = |id: PaymentId| stored::put(Column::Credited, id.0.0.to_vec(), &epoch);
+        let paid = |payer, number, row| HISTORY.put((payer, epoch, false, number), &row);
+        let received = |payee, number, row| HISTORY.put((payee, epoch, true, number), &row);
+        let credited = |id: PaymentId| stored::CREDITED.put(id, &epoch);
         let payment = |number: u32| {
             let payment = self.payments.get(number as usize)?;
             Some((payment, payment.position))
@@ -394,59 +364,44 @@ impl UnindexedCut {
         Some(match row {
             Row::Batch(number) => {
                 let digest = self.batches.get(usize::from(number))?;
-                stored::put(Column::CutBatch, stored::cut_batch_key(epoch, number), digest)
+                stored::CUT_BATCHES.put((epoch, number), digest)
             }
             Row::Payment(number) => {
                 let (payment, (batch, index)) = payment(number)?;
-                stored::put(Column::Payment, payment.id.0.0.to_vec(), &(epoch, batch, index))
+                stored::PAYMENTS.put(payment.id, &(epoch, batch, index))
             }
             Row::Request(number) => {
                 let (payment, _) = payment(number)?;
-                stored::put_request(&payment.request_key()?, &payment.id)
+                stored::REQUESTS.put(payment.request_key()?, &payment.id)
             }
             Row::Payer(number) => {
                 let (JoinedPayment { slot, .. }, (batch, index)) = payment(number)?;
-                history(
-                    stored::paid_key(&slot.payer, epoch, slot.seq),
-                    HistoryRow::Payment(batch, index),
-                )
+                paid(slot.payer, slot.seq.0, HistoryRow::Payment(batch, index))
             }
             Row::Payee(number) => {
                 let (payment, (batch, index)) = payment(number)?;
-                history(
-                    stored::received_key(&payment.payee, epoch, number.into()),
-                    HistoryRow::Payment(batch, index),
-                )
+                received(payment.payee, number.into(), HistoryRow::Payment(batch, index))
             }
             Row::Credit(number) => credited(self.credits.get(number as usize)?.2),
             Row::Sent(number) => credited(self.paid.get(number as usize)?.payment),
             Row::FeesId => credited(self.fees.as_ref()?.payment),
             Row::CreditPayee(number, nth) => {
                 let (source, number, _, payee) = self.credits.get(number as usize)?;
-                history(
-                    stored::received_key(payee, epoch, nth.into()),
-                    HistoryRow::Credit(*source, *number),
-                )
+                received(*payee, nth.into(), HistoryRow::Credit(*source, *number))
             }
             Row::ObjectPayer(number) => {
                 let credit = self.paid.get(number as usize)?;
                 // Key the row by the payment's position in the cut rather than by its seq. The seq
                 // need not be unique, because a reply has the seq of the message that it answers.
-                history(
-                    stored::paid_key(&credit.payer, epoch, Seq(number.into())),
-                    HistoryRow::Paid(credit.clone()),
-                )
+                paid(credit.payer, number.into(), HistoryRow::Paid(credit.clone()))
             }
             Row::ObjectPayee(number, nth) => {
                 let credit = self.paid.get(number as usize)?;
-                history(
-                    stored::received_key(&credit.payee, epoch, nth.into()),
-                    HistoryRow::Paid(credit.clone()),
-                )
+                received(credit.payee, nth.into(), HistoryRow::Paid(credit.clone()))
             }
             Row::Fees => {
                 let fees = self.fees.clone()?;
-                history(stored::received_key(&fees.payee, epoch, u64::MAX), HistoryRow::Fees(fees))
+                received(fees.payee, u64::MAX, HistoryRow::Fees(fees))
             }
         })
     }
@@ -473,9 +428,9 @@ impl Index {
         }
         let cut = UnindexedCut { has_histories: cx.id.params.account_histories, ..cut };
         if !cut.has_histories {
-            cx.write(stored::put_without_histories(cut.epoch));
+            cx.write(stored::HISTORIES_SINCE.put((), &Epoch(cut.epoch.0.saturating_add(1))));
         }
-        cx.write(cut.write(Column::Unindexed));
+        cx.write(UNINDEXED.put(cut.epoch, &cut.manifest()));
         self.enqueue(cx, cut);
     }
 
@@ -489,10 +444,8 @@ impl Index {
     /// Drops the cuts whose rows are all committed, and writes the next slices, oldest cut first.
     /// It writes one slice per queued cut, so indexing speeds up when it falls behind.
     pub(crate) fn on_timer(&mut self, cx: &mut Cx<'_>) {
-        let is_stored = |cut: &mut UnindexedCut| {
-            cut.is_written()
-                && cx.reader.get(Column::Unindexed, &stored::epoch_key(cut.epoch)).is_none()
-        };
+        let is_stored =
+            |cut: &mut UnindexedCut| cut.is_written() && !UNINDEXED.has(cx.reader, cut.epoch);
         if let Some(stored) = std::iter::from_fn(|| self.cuts.pop_front_if(is_stored)).last() {
             self.requests.evict(cx, stored.epoch);
         }
@@ -542,11 +495,10 @@ impl Index {
 
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         self.requests = Requests::restore(cx);
-        for (key, value) in stored::rows(cx.reader, Column::Unindexed, &[], &[]) {
-            if let Some(cut) = UnindexedCut::read(&key, &value, cx.reader) {
-                self.requests.add_unwritten(cut.epoch, &cut.payments);
-                self.enqueue(cx, cut);
-            }
+        for (epoch, manifest) in UNINDEXED.scan(cx.reader).rows() {
+            let cut = UnindexedCut::read(epoch, manifest, cx.reader);
+            self.requests.add_unwritten(cut.epoch, &cut.payments);
+            self.enqueue(cx, cut);
         }
     }
 }
@@ -556,10 +508,11 @@ impl Index {
 /// and its shard must have ended with the cut of `epoch`. Returns `None` if it lacks that cut's
 /// ids.
 pub fn inherit_ids(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<Item = Write>> {
-    let unwritten = stored::rows(old, Column::Unindexed, &[], &[])
-        .filter_map(|(key, value)| UnindexedCut::read(&key, &value, old))
-        .flat_map(|cut| cut.payments)
-        .filter_map(|joined| Some(stored::put_request(&joined.request_key()?, &joined.id)));
+    let unwritten = UNINDEXED
+        .scan(old)
+        .rows()
+        .flat_map(|(epoch, manifest)| UnindexedCut::read(epoch, manifest, old).payments)
+        .filter_map(|joined| Some(stored::REQUESTS.put(joined.request_key()?, &joined.id)));
     Some(requests::inherit(old, epoch)?.chain(unwritten))
 }
 
@@ -586,7 +539,7 @@ pub(crate) fn consumed_parcels(reader: &dyn Reader, epoch: Epoch) -> Vec<(ShardA
 #[cfg(test)]
 mod tests {
     use super::*;
-    use smt_types::{Domain, hash};
+    use smt_types::{Domain, Seq, hash};
     use std::collections::{BTreeMap, BTreeSet};
 
     #[test]
@@ -621,6 +574,6 @@ mod tests {
             slices += 1;
         }
         assert_eq!(keys.len(), 4 * 5_000 + 3);
-        assert!(slices > 9 && !is_deferrable(&cut.write(Column::Unindexed)));
+        assert!(slices > 9 && !is_deferrable(&UNINDEXED.put(cut.epoch, &cut.manifest())));
     }
 }

@@ -19,7 +19,7 @@
 //! | [`topology`] | which replicas stay connected to each other |
 //! | [`roster`] | the committees of all shards, as proven by hand-overs |
 //! | [`verify`] | the signature checks that turn a peer's [`smt_types::message::Message`] into a [`Verified`] one |
-//! | [`stored`] | the keys and values of stored records |
+//! | [`stored`] | the types of the store's rows, and how to read them |
 //! | [`executor`] | the jobs by which the driver runs programs outside the core thread |
 //! | [`effect`] | the inputs and effects of a step |
 //! | `clocks`, `context` | the state that all parts of a replica share |
@@ -78,7 +78,7 @@ pub use config::{Config, Network, Params};
 pub use effect::{
     Done, Effect, Effects, Event, Ignored, IncomingPayment, Input, Reject, Stage, Unordered,
 };
-pub use ports::{Column, Ledger, Reader, Snapshot, Write};
+pub use ports::{Column, Ledger, Reader, Snapshot, Unreadable, Write};
 pub use queries::Found;
 pub use replica::Replica;
 pub use roster::Roster;

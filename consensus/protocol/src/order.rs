@@ -30,7 +30,6 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::Token;
 use crate::fetch::Missing;
-use crate::ports::Column;
 use crate::stored;
 use crate::timeouts::Wait;
 use backlog::Backlog;
@@ -141,7 +140,7 @@ impl Order {
         };
         let cut = stored::decision(cx.reader, decided).map_or(start, |decision| decision.value.log);
         self.log = Log::new(&cx.id.committee, cx.me().replica, cut);
-        if let Some(fixed) = stored::log_proof(cx.reader) {
+        if let Some(fixed) = stored::LOG_PROOF.get(cx.reader, ()) {
             self.log.prove(fixed);
         }
         // Count our stored votes right after adding each entry. The log accepts only entries that
@@ -241,5 +240,5 @@ impl Order {
 
 fn entry_row(entry: &Entry) -> crate::ports::Write {
     let header = &entry.signed.header;
-    stored::put(Column::Entry, stored::log_key(header.position, header.term), entry)
+    stored::ENTRIES.put((header.position, header.term), entry)
 }

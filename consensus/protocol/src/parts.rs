@@ -29,7 +29,7 @@ pub(crate) struct Parts {
 
 impl Parts {
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
-        if let Some(reason) = stored::retired_at(cx.reader, &cx.id.retired_row()) {
+        if let Some(reason) = stored::RETIRED.get(cx.reader, cx.id.retired_row()) {
             cx.right.step_back(&reason);
         }
         cx.restore_misbehaviour();
@@ -154,7 +154,7 @@ impl Parts {
                 // Also send the newest certified header, which tells the requester how far behind
                 // it is.
                 for epoch in BTreeSet::from([epoch, self.epoch.newest_certified]) {
-                    if let Some(header) = stored::header(cx.reader, here, epoch) {
+                    if let Some(header) = stored::HEADERS.get(cx.reader, (here, epoch)) {
                         cx.send(from, Message::Header(Box::new(header)));
                     }
                 }
@@ -176,7 +176,7 @@ impl Parts {
                 // Evidence of misbehaviour is broadcast only once, so resend it in case the
                 // requester was offline. Skip evidence that can be verified only against the state
                 // of a particular cut, because the shard has moved past that cut.
-                for (evidence, by) in stored::evidence(cx.reader) {
+                for (evidence, by) in stored::EVIDENCE.scan(cx.reader).values() {
                     if by != from.replica
                         && !evidence.needs_cut()
                         && evidence.is_of(&cx.id.committee)

@@ -14,16 +14,23 @@ use smt_types::header::ChannelChanges;
 use smt_types::log::{Entry, Item, position_of};
 use smt_types::operation::{Outcome, Outputs};
 use smt_types::{
-    Address, Amount, Budgets, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId,
-    RequestId, Rules, Seq, ShardAddress, SignedPayment, Slot,
+    Address, Amount, Budgets, CutValue, DecodeError, Digest, Epoch, LaneId, OperationId, Payment,
+    PaymentId, RequestId, Rules, Seq, ShardAddress, SignedPayment, Slot,
 };
 use std::any::Any;
 use std::sync::Arc;
 
 macro_rules! columns {
-    ($(#[$attr:meta])* pub enum Column { $($(#[$doc:meta])* $name:ident = $tag:literal,)* }) => {
-        $(#[$attr])*
-        pub enum Column { $($(#[$doc])* $name = $tag,)* }
+    ($($name:ident = $tag:literal,)*) => {
+        /// A column of the key-value store. It holds one kind of row, whose types a
+        /// [`Rows`](crate::stored::Rows) declares.
+        ///
+        /// The variant's number is the first byte of the key on disk, so it never changes. 0 and
+        /// 255 stay free, so that there is a key before and after every column.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[repr(u8)]
+        #[expect(missing_docs, reason = "each column is documented with its types")]
+        pub enum Column { $($name = $tag,)* }
 
         impl Column {
             /// Every column, in the order of their numbers.
@@ -33,174 +40,72 @@ macro_rules! columns {
 }
 
 columns! {
-/// A column of the key-value store. Each variant documents its rows as key → value.
-///
-/// In these descriptions, ‖ is concatenation, and a header digest identifies a batch. "Our" records
-/// are signed by this replica. A fetched state is one that was [adopted](crate::adopt) from peers.
-/// Columns marked "The ledger" are written by the ledger rather than by the protocol.
-///
-/// The variant's number is the first byte of the key on disk, so it never changes and is never
-/// reused. 0 and 255 stay free, so that there is a key before and after every column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[repr(u8)]
-pub enum Column {
-    /// header digest → (an excerpt of the batch, our vote if any). The excerpt is whole while the
-    /// batch is in the window.
     Batch = 1,
-    /// (first epoch of the committee, gateway, batch number) big endian → header digest. The key
-    /// without a batch number holds the gateway's watermark, the highest number that has been
-    /// pruned.
     Number = 2,
-    /// The batches that are in memory: header digest → `None` if the batch is in the window, or
-    /// else the payments that cuts have taken of it, whose receipts are pending.
     Live = 3,
-    /// header digest → a certificate with all known votes.
-Certificate = 4,
-    /// (header digest, replica) → that replica's applied record that covers the most payments.
+    Certificate = 4,
     Applied = 5,
-    /// (epoch, view) big endian → our report.
     Report = 6,
-    /// (epoch, view, phase) big endian → our cut vote.
     CutVote = 7,
-    /// (epoch, view) big endian → our view change.
     ViewChange = 8,
-    /// epoch big endian → (value, prepare certificate) of the highest view in which a value is
-    /// known to be prepared.
     Prepared = 9,
-    /// epoch big endian → the cut's decision.
     Cut = 10,
-    /// epoch big endian → the header that this replica has computed, with its signature if any.
     OwnHeader = 11,
-    /// (shard level, shard index, epoch) big endian → certified header.
     Header = 12,
-    /// (source shard, number of the parcel's last credit) big endian → an incoming parcel. Consumed
-    /// parcels are kept too, for peers and for account histories.
     Inbox = 13,
-    /// source shard → (number of its credits that are stored without a gap, epoch of the source's
-    /// header that proves this number).
     InboxTip = 14,
-    /// evidence id → (evidence, the replica it is against).
     Evidence = 15,
-    /// peer shard → epoch of our newest certified header that changed a channel with it.
     LastChange = 16,
-    /// other shard → what its headers have told us: its newest epochs, and how many of our credits
-    /// it has consumed.
     Other = 17,
-    /// empty key → our newest proposal.
     Proposal = 18,
-    /// The replica's ed25519 key → why that key has stopped voting permanently. For a key of the
-    /// genesis committee, the row's key is empty instead.
     Retired = 19,
-    /// replica → its newest cut vote in a decided cut. This replica's own row holds the newest cut
-    /// vote that it has cast.
     Seen = 20,
-    /// Records of what this store has kept:
-    ///
-    /// - `pruned` → the first epoch that is not deleted;
-    /// - `thinned` → the first epoch that is kept in full, rather than only its payments;
-    /// - (`gap`, epoch of a fetched state) → the epoch of the newest cut before that state;
-    /// - `fetched` → the position of the log in the newest fetched state;
-    /// - (`held`, a replica's key) → when this store first ran with that key;
-    /// - `histories` → the epoch after the newest cut whose rows of `History` were left out;
-    /// - `ids` → which request ids the store remembers;
-    /// - `written` → the bytes written in each span of epochs.
-    Kept = 21,
-    /// The *eviction records*, by which pruning finds the batches that have been evicted from
-    /// memory. There are two kinds of rows:
-    ///
-    /// - (epoch big endian, header digest) → (gateway, number), where the epoch is that of the
-    ///   newest cut at the time of the eviction;
-    /// - (the highest possible epoch, header digest) → the epoch of the batch's last eviction. This
-    ///   is needed because a later cut can take payments of an evicted batch.
+    Pruned = 21,
     Forgotten = 22,
-    /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
     HandOver = 23,
-    /// (epoch big endian, payment id) → (). This lists the rows of `Void` by epoch, so that pruning
-    /// can find them.
     Voided = 24,
-    /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has been
-    /// evicted from memory and whose slot no cut has decided.
     Lock = 25,
-    /// The ledger: sequence number big endian → a group of accounts. Each cut appends a row, and an
-    /// account's newest value counts.
     Account = 26,
-    /// The ledger: (destination, number of the parcel's last credit) big endian → an outgoing
-    /// parcel.
     Outbox = 27,
-    /// The ledger: peer shard → (outbox, cursor) channels at the newest cut.
     Link = 28,
-    /// The ledger: fixed keys → history root and other scalars of the newest cut.
     LedgerMeta = 29,
-    /// payment id → (epoch of its cut, number of its batch in `CutBatch`, index in that batch).
     Payment = 30,
-    /// The account histories: (address, epoch, whether paid or received, number) → a payment's
-    /// batch and index, or a credit.
     History = 31,
-    /// The id of a credit → the epoch of the cut that has recorded it.
     Credited = 32,
-    /// epoch big endian → the payments of that cut, while their rows in `Payment`, `History` and
-    /// `Credited` are not all written.
     Unindexed = 33,
-    /// payment id → (slot, epoch): payments known at a slot that the cut of that epoch voided.
     Void = 34,
-    /// epoch big endian → the cut's row from `Unindexed`, which moves here once all its index rows
-    /// are written, so that pruning can find them.
     Indexed = 35,
-    /// The ledger: (height, index) big endian → hash of that complete subtree of the shard's
-    /// history.
     HistoryNode = 36,
-    /// (position, term) big endian → entry of the log.
     Entry = 37,
-    /// (position, term, phase) big endian → our vote for an entry. The empty key holds the newest
-    /// prepare quorum that one of our votes relies on.
     LogVote = 38,
-    /// operation id → (ordinal, outcome). operation id ‖ 1 → further details for clients, such as
-    /// the operation's events, if there are any. Hash of a call ‖ 2 → (operation id, method, hash
-    /// of the arguments) of the operation that has run at seq 0 of the call's lane. Payment id ‖ 3
-    /// → the id of the operation that the payment has caused.
     Outcome = 39,
-    /// The cuts that have new log entries: the cut's last position, big endian → (epoch, first
-    /// position, term).
     LogCut = 40,
-    /// The ledger: object ‖ key → value at the newest cut.
     Object = 41,
-    /// (object, position big endian) → the ordinals of the operations in that log entry that have
-    /// called the object.
     ObjectLog = 42,
-    /// The ledger: epoch big endian → the components of the state hash after that cut, and the root
-    /// and size of the cut's transaction trie. The row of genesis or of a fetched state has only
-    /// the components.
     Parts = 43,
-    /// The ledger: the second copy of `Account`. A fetched state is written to whichever of the two
-    /// is not in use.
     SecondAccount = 44,
-    /// The ledger: the second copy of `Object`, which is in use together with `SecondAccount`.
     SecondObject = 45,
-    /// Values of the node that identify what its data directory is for.
-    Meta = 46,
-    /// The state of the node's components other than this protocol.
-    Node = 47,
-    /// The index of the archive: (8 bytes of an id or of an address's hash, epoch big endian) → ().
-    /// A row means that the id or address occurs in that archived epoch. Empty key → the epochs
-    /// that have been indexed.
     Archived = 48,
-    /// header digest → (excerpt, votes): the payments that were fetched for the cut in progress.
     Shelf = 49,
-    /// (epoch big endian, header digest) → (gateway, number). These are eviction records as in
-    /// `Forgotten`, but for batches of which no cut has taken anything, so they are pruned sooner.
     Unused = 50,
-    /// (epoch big endian, payment id) → a payment in `Void`. Nobody has paid for these rows, so
-    /// they are deleted when their epoch is thinned.
     VoidPayment = 51,
-    /// [`RequestKey`] → the id of the payment that has used it. These rows outlast their epochs.
     Request = 52,
-    /// The ledger: the low byte of an epoch → the values that this cut has replaced. The row is
-    /// deleted once the cut's header is certified.
     Undo = 53,
-    /// (epoch, number of a batch among those of that cut) big endian → header digest. The rows in
-    /// `Payment` and `History` can then name a batch by its short number.
     CutBatch = 54,
-}
+    Watermark = 55,
+    LastForgotten = 56,
+    LogProof = 57,
+    Outputs = 58,
+    FirstAttempt = 59,
+    Caused = 60,
+    Thinned = 61,
+    Gap = 62,
+    FetchedPosition = 63,
+    HeldSince = 64,
+    HistoriesSince = 65,
+    RequestSpan = 66,
+    Written = 67,
+    ArchivedEpochs = 68,
 }
 
 /// One durable change.
@@ -212,6 +117,24 @@ pub struct Write {
     pub key: Vec<u8>,
     /// The new value, or `None` to delete.
     pub value: Option<Vec<u8>>,
+}
+
+impl Write {
+    /// Returns the write that deletes a row of any type.
+    #[must_use]
+    pub fn delete(column: Column, key: Vec<u8>) -> Write {
+        Write { column, key, value: None }
+    }
+}
+
+/// A stored row is not of its column's types.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a row of column {column:?} cannot be decoded: {cause}")]
+pub struct Unreadable {
+    /// The column.
+    pub column: Column,
+    /// What is wrong with the row.
+    pub cause: DecodeError,
 }
 
 /// Read access to the store, including the writes of all earlier steps.
@@ -227,6 +150,9 @@ pub trait Reader {
         from: &[u8],
         limit: usize,
     ) -> Vec<(Vec<u8>, Vec<u8>)>;
+    /// Reports a row that cannot be decoded. The caller continues as if the row were missing, so
+    /// nothing that it computes from now on may be written or sent.
+    fn unreadable(&self, row: Unreadable);
 }
 
 /// A payment with its id and slot. These are cached here, because each costs a hash to compute.
@@ -266,12 +192,12 @@ impl JoinedPayment {
 }
 
 /// A payer's request id, as replicas remember it. Keys sort by the id's time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct RequestKey {
-    id: u128,
+    pub(crate) id: u128,
     /// The second half of the payer's address. Nobody can find another public key whose address has
     /// the same half.
-    payer: u128,
+    pub(crate) payer: u128,
 }
 
 impl RequestKey {
@@ -289,16 +215,6 @@ impl RequestKey {
 
     pub(crate) fn time_us(&self) -> u64 {
         RequestId(self.id.to_be_bytes()).time_us()
-    }
-
-    /// Returns the key in [`Column::Request`]: the id, and the second half of the payer's address.
-    pub(crate) fn to_key(self) -> Vec<u8> {
-        [self.id.to_be_bytes(), self.payer.to_be_bytes()].concat()
-    }
-
-    pub(crate) fn from_key(key: &[u8]) -> Option<RequestKey> {
-        let [id, payer] = [*key.first_chunk()?, *key.last_chunk()?].map(u128::from_be_bytes);
-        Some(RequestKey { id, payer })
     }
 }
 

@@ -16,14 +16,14 @@
 //!
 //! - Each cut has a record that lists its payments ([`crate::index`]). It leads to the cut's index
 //!   rows.
-//! - When a batch is evicted from memory, an [eviction record](Column::Forgotten) is written under
+//! - When a batch is evicted from memory, an [eviction record](stored::FORGOTTEN) is written under
 //!   the current epoch. It leads to the batch and its votes.
 //!
 //! # Batch numbers
 //!
 //! A replica stores the gateways' batch numbers so that it never votes for two batches with the
 //! same number. Deleting a batch also deletes its number, which would allow a second vote. So
-//! pruning records the gateway's [watermark](stored::watermark), and the replica never votes on a
+//! pruning records the gateway's [watermark](stored::WATERMARKS), and the replica never votes on a
 //! number up to the watermark.
 //!
 //! # Exceptions
@@ -46,10 +46,7 @@ pub use retention::{Retention, Written};
 
 use crate::index::UnindexedCut;
 use crate::ports::{Column, Reader, Write};
-use crate::stored::{self, shard_key};
-use smt_types::committee::MAX_REPLICAS;
-use smt_types::log::Entry;
-use smt_types::message::MAX_MESSAGE_BYTES;
+use crate::stored::{self, Evictions, Key as _, Rows};
 use smt_types::{BatchNumber, Canonical, Digest, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -163,8 +160,8 @@ pub struct Pruner {
     /// The old headers that were kept because each is the newest proof of some channel's state.
     /// Such a header is deleted once a later header proves the state of that channel.
     spared: BTreeSet<(ShardAddress, Epoch)>,
-    /// The batches that the newest slice deletes, each with the key of its last eviction record.
-    batches: Vec<(Vec<u8>, Digest)>,
+    /// The batches that the newest slice deletes, each with the epoch of its last eviction.
+    batches: Vec<(Epoch, Digest)>,
 }
 
 type Row = (Vec<u8>, Vec<u8>);
@@ -174,13 +171,10 @@ impl Pruner {
     /// records, so it also revisits those that an earlier pruner had to keep.
     #[must_use]
     pub fn new(here: ShardAddress) -> Pruner {
-        // Start the scan of `Column::LogVote` after the empty key. Its row holds the newest quorum
-        // of prepare votes for the log, which our own votes rely on.
-        let resume_at = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
         Pruner {
             here,
             current_cut: None,
-            resume_at,
+            resume_at: BTreeMap::new(),
             consumed: BTreeMap::new(),
             spared: BTreeSet::new(),
             batches: Vec::new(),
@@ -194,7 +188,7 @@ impl Pruner {
     /// caller must drop the slice and call [`Pruner::start_again`].
     #[must_use]
     pub fn is_current(&self, reader: &dyn Reader) -> bool {
-        self.batches.iter().all(|(eviction, digest)| is_last_eviction(reader, eviction, digest))
+        self.batches.iter().all(|eviction| is_last_eviction(reader, *eviction))
     }
 
     /// Returns to the oldest records.
@@ -209,13 +203,16 @@ impl Pruner {
         if stored::pruned(reader) < horizon.epoch {
             // Wait until the old cuts' pending index rows are written, because writing them needs
             // the cuts' batches.
-            let unindexed = reader.range(Column::Unindexed, &[], &[], 1);
-            let is_indexed =
-                unindexed.first().is_none_or(|(key, _)| *key >= stored::epoch_key(horizon.epoch));
-            return if is_indexed { vec![stored::put_pruned(horizon.epoch)] } else { Vec::new() };
+            let unindexed = stored::UNINDEXED.scan(reader).limit(1).keys().next();
+            let is_indexed = unindexed.is_none_or(|epoch| epoch >= horizon.epoch);
+            return if is_indexed {
+                vec![stored::PRUNED.put((), &horizon.epoch)]
+            } else {
+                Vec::new()
+            };
         }
         if stored::thinned(reader) < horizon.whole {
-            return vec![stored::put_thinned(horizon.whole)];
+            return vec![stored::THINNED.put((), &horizon.whole)];
         }
         // Delete the index rows before the batches, because they are found through the batches'
         // contents.
@@ -271,49 +268,60 @@ impl Pruner {
         }
     }
 
+    /// Returns the next [old rows](Pruner::old_rows) of a column decoded, and moves past them.
+    fn take_old<K: stored::Key, V: Canonical>(
+        &mut self,
+        reader: &dyn Reader,
+        rows: &Rows<K, V>,
+        prefix: &[u8],
+        end: u64,
+        limit: usize,
+    ) -> Vec<(K, V)> {
+        let old = self.old_rows(reader, rows.column, prefix, end, limit);
+        self.resume_after(rows.column, prefix, &old);
+        old.iter().map_while(|(key, value)| rows.read(reader, key, value)).collect()
+    }
+
     fn prune_index(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let mut writes = Vec::new();
-        while writes.is_empty() {
-            if self.current_cut.is_none() {
-                let rows = self.old_rows(reader, Column::Indexed, &[], horizon.epoch.0, 1);
-                self.resume_after(Column::Indexed, &[], &rows);
-                let Some((key, value)) = rows.first() else { break };
-                self.current_cut = UnindexedCut::read(key, value, reader);
-            }
-            // Skip a damaged row, and keep the rows that it refers to.
-            let Some(current_cut) = &mut self.current_cut else { continue };
-            if current_cut.delete_rows(|write| writes.push(write)) {
-                self.current_cut = None;
-            }
+        if self.current_cut.is_none() {
+            let next = self.take_old(reader, stored::INDEXED, &[], horizon.epoch.0, 1).pop();
+            self.current_cut =
+                next.map(|(epoch, manifest)| UnindexedCut::read(epoch, manifest, reader));
+        }
+        // A slice that has only request ids deletes nothing.
+        while writes.is_empty() && self.current_cut.is_some() {
+            self.current_cut.take_if(|cut| cut.delete_rows(|write| writes.push(write)));
         }
         writes
     }
 
     fn prune_voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        let rows = self.old_rows(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
-        self.resume_after(Column::Voided, &[], &rows);
-        let both = |(key, _): Row| {
-            let id = key.last_chunk::<32>().map(|id| stored::delete(Column::Void, id.to_vec()));
-            id.into_iter().chain([stored::delete(Column::Voided, key)])
-        };
+        let rows = self.take_old(reader, stored::VOIDED, &[], horizon.epoch.0, SLICE_ROWS);
+        let both =
+            |((epoch, id), ())| [stored::VOIDS.delete(id), stored::VOIDED.delete((epoch, id))];
         rows.into_iter().flat_map(both).collect()
     }
 
     fn prune_batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        self.delete_evicted(reader, Column::Forgotten, horizon.epoch)
+        self.delete_evicted(reader, stored::FORGOTTEN, horizon.epoch)
     }
 
     /// Deletes a slice of the batches of which no cut has taken anything. Nobody has paid for them,
     /// so they go even if all payments are kept.
     fn prune_unused(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        self.delete_evicted(reader, Column::Unused, horizon.whole.max(horizon.epoch))
+        self.delete_evicted(reader, stored::UNUSED, horizon.whole.max(horizon.epoch))
     }
 
-    /// Deletes a slice of the batches with eviction records in `column` from before `end`, and
+    /// Deletes a slice of the batches with eviction records in `records` from before `end`, and
     /// raises their gateways' watermarks.
-    fn delete_evicted(&mut self, reader: &dyn Reader, column: Column, end: Epoch) -> Vec<Write> {
-        let rows = self.old_rows(reader, column, &[], end.0, SLICE_LARGE_ROWS);
-        self.resume_after(column, &[], &rows);
+    fn delete_evicted(
+        &mut self,
+        reader: &dyn Reader,
+        records: Evictions,
+        end: Epoch,
+    ) -> Vec<Write> {
+        let rows = self.take_old(reader, records, &[], end.0, SLICE_LARGE_ROWS);
         if rows.is_empty() {
             return Vec::new();
         }
@@ -324,17 +332,14 @@ impl Pruner {
         let mut newest: BTreeMap<(Epoch, ReplicaIndex), Option<BatchNumber>> = BTreeMap::new();
         let mut watermarks: BTreeMap<(Epoch, ReplicaIndex), BatchNumber> = BTreeMap::new();
         let mut writes = Vec::new();
-        for (key, value) in rows {
-            let digest = key.last_chunk::<32>().map(|bytes| Digest(*bytes));
-            let eviction = digest.zip(<(ReplicaIndex, BatchNumber)>::from_bytes(&value, 16).ok());
-            if let Some((digest, (gateway, number))) =
-                eviction.filter(|(digest, _)| is_last_eviction(reader, &key, digest))
-            {
+        for ((epoch, digest), (gateway, number)) in rows {
+            if is_last_eviction(reader, (epoch, digest)) {
                 // Batch numbers are stored per committee, so find the committee under which
                 // `number` maps to this batch. There is none if the gateway had already used the
                 // number for another batch.
-                let has_it =
-                    |since: &Epoch| stored::number(reader, *since, gateway, number) == Some(digest);
+                let has_it = |since: &Epoch| {
+                    stored::NUMBERS.get(reader, (*since, gateway, number)) == Some(digest)
+                };
                 let since = committees.iter().copied().find(has_it);
                 let is_newest = since.is_some_and(|since| {
                     let find = || stored::newest_number(reader, since, gateway);
@@ -345,29 +350,22 @@ impl Pruner {
                     // and after a restart the gateway may ask us for the last batch that it has
                     // signed. Move the eviction record to a later epoch, so that a later pass
                     // checks the batch again.
-                    let later = stored::forgotten_key(end, &digest);
-                    writes.push(Write { column, key: later, value: Some(value) });
+                    writes.push(records.put((end, digest), &(gateway, number)));
                 } else {
-                    writes.extend(delete_batch(reader, &digest));
-                    self.batches.push((key.clone(), digest));
+                    writes.extend(delete_batch(reader, digest));
+                    self.batches.push((epoch, digest));
                     if let Some(since) = since {
-                        writes.push(stored::delete(
-                            Column::Number,
-                            stored::number_key(since, gateway, number),
-                        ));
+                        writes.push(stored::NUMBERS.delete((since, gateway, number)));
                         let stored =
-                            || stored::watermark(reader, since, gateway).unwrap_or_default();
+                            || stored::WATERMARKS.get(reader, (since, gateway)).unwrap_or_default();
                         let watermark = watermarks.entry((since, gateway)).or_insert_with(stored);
                         *watermark = number.max(*watermark);
                     }
                 }
             }
-            writes.push(stored::delete(column, key));
+            writes.push(records.delete((epoch, digest)));
         }
-        let raise = |((since, gateway), number)| {
-            stored::put(Column::Number, stored::watermark_key(since, gateway), &number)
-        };
-        writes.extend(watermarks.into_iter().map(raise));
+        writes.extend(watermarks.iter().map(|(key, number)| stored::WATERMARKS.put(*key, number)));
         writes
     }
 
@@ -379,22 +377,18 @@ impl Pruner {
         let mut writes = self.delete_old_rows(reader, Column::LogVote, &[], whole);
         let mut bytes = 0usize;
         while writes.len() < SLICE_ROWS && bytes < SLICE_BYTES {
-            let rows = self.old_rows(reader, Column::Entry, &[], first, PAGE_ENTRIES);
-            self.resume_after(Column::Entry, &[], &rows);
+            let rows = self.take_old(reader, stored::ENTRIES, &[], first, PAGE_ENTRIES);
             if rows.is_empty() {
                 writes.extend(self.delete_old_rows(reader, Column::LogCut, &[], first));
                 break;
             }
-            for (key, value) in rows {
-                let entry = Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok();
-                if let Some(entry) = &entry {
-                    let (outcomes, answers) = stored::delete_outcomes(reader, entry);
-                    writes.extend(outcomes);
-                    writes.extend(stored::delete_object_log(reader, entry));
-                    bytes = bytes.saturating_add(answers);
-                }
-                bytes = bytes.saturating_add(value.len());
-                writes.push(stored::delete(Column::Entry, key));
+            for (key, entry) in rows {
+                let (outcomes, answers) = stored::delete_outcomes(reader, &entry);
+                writes.extend(outcomes);
+                writes.extend(stored::delete_object_log(reader, &entry));
+                let length = borsh::object_length(&entry).unwrap_or(usize::MAX);
+                bytes = bytes.saturating_add(answers).saturating_add(length);
+                writes.push(stored::ENTRIES.delete(key));
             }
         }
         writes
@@ -411,7 +405,7 @@ impl Pruner {
     ) -> Vec<Write> {
         let rows = self.old_rows(reader, column, prefix, end, SLICE_ROWS);
         self.resume_after(column, prefix, &rows);
-        rows.into_iter().map(|(key, _)| stored::delete(column, key)).collect()
+        rows.into_iter().map(|(key, _)| Write::delete(column, key)).collect()
     }
 
     /// Deletes a slice of the old rows in the `BY_EPOCH` columns.
@@ -437,7 +431,7 @@ impl Pruner {
                 // Keep a cut as long as its payments are kept, because it records what became of
                 // their slots.
                 let has_payments = |key: &[u8]| {
-                    let is_kept = key >= stored::epoch_key(horizon.epoch).as_slice();
+                    let is_kept = key >= horizon.epoch.to_key().as_slice();
                     let has_index_record = || {
                         [Column::Unindexed, Column::Indexed]
                             .iter()
@@ -446,7 +440,7 @@ impl Pruner {
                     column == Column::Cut && is_kept && has_index_record()
                 };
                 let old = rows.into_iter().filter(|(key, _)| !has_payments(key));
-                let writes: Vec<Write> = old.map(|(key, _)| stored::delete(column, key)).collect();
+                let writes: Vec<Write> = old.map(|(key, _)| Write::delete(column, key)).collect();
                 if !writes.is_empty() {
                     return writes;
                 }
@@ -477,7 +471,7 @@ impl Pruner {
                 *consumed = changes.map(|change| change.received.count).fold(*consumed, u64::max);
             }
             let consumed = *consumed;
-            let writes = self.delete_old_rows(reader, Column::Outbox, &shard_key(*shard), consumed);
+            let writes = self.delete_old_rows(reader, Column::Outbox, &shard.to_key(), consumed);
             if !writes.is_empty() {
                 return writes;
             }
@@ -489,38 +483,31 @@ impl Pruner {
     fn prune_headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         // For each channel, `LastChange` has the epoch of our newest header that changed it, and
         // `linked` has that of the other shard's.
-        let changes = reader.range(Column::LastChange, &[], &[], usize::MAX);
-        let ours = changes
-            .iter()
-            .filter_map(|(_, value)| Some((self.here, Epoch::from_bytes(value, 8).ok()?)));
+        let ours = stored::LAST_CHANGES.scan(reader).values().map(|epoch| (self.here, epoch));
         let theirs =
             stored::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.linked));
         let needed: BTreeSet<(ShardAddress, Epoch)> = ours.chain(theirs).collect();
         // If a header that we kept is no longer needed, scan its shard from the start again.
         for (shard, _) in self.spared.extract_if(.., |spared| !needed.contains(spared)) {
-            self.resume_at.remove(&(Column::Header, shard_key(shard)));
+            self.resume_at.remove(&(Column::Header, shard.to_key()));
         }
         for (shard, first) in &horizon.headers {
-            let prefix = shard_key(*shard);
             loop {
-                let rows =
-                    self.old_rows(reader, Column::Header, &prefix, first.0, SLICE_LARGE_ROWS);
+                let rows = self.take_old(
+                    reader,
+                    stored::HEADERS,
+                    &shard.to_key(),
+                    first.0,
+                    SLICE_LARGE_ROWS,
+                );
                 if rows.is_empty() {
                     break;
                 }
-                self.resume_after(Column::Header, &prefix, &rows);
-                let epoch = |key: &[u8]| stored::number_of(key).map(Epoch);
-                let is_spared = |epoch| needed.contains(&(*shard, epoch));
-                let spared =
-                    rows.iter().filter_map(|(key, _)| epoch(key)).filter(|epoch| is_spared(*epoch));
-                self.spared.extend(spared.map(|epoch| (*shard, epoch)));
-                let old = rows.into_iter().filter(|(key, _)| {
-                    epoch(key).is_none_or(|epoch| {
-                        !is_spared(epoch) && !stored::has_hand_over(reader, *shard, epoch)
-                    })
-                });
-                let writes: Vec<Write> =
-                    old.map(|(key, _)| stored::delete(Column::Header, key)).collect();
+                let (spared, old): (Vec<_>, Vec<_>) =
+                    rows.into_iter().map(|(key, _)| key).partition(|key| needed.contains(key));
+                self.spared.extend(spared);
+                let old = old.into_iter().filter(|key| !stored::HAND_OVERS.has(reader, *key));
+                let writes: Vec<Write> = old.map(|key| stored::HEADERS.delete(key)).collect();
                 if !writes.is_empty() {
                     return writes;
                 }
@@ -530,25 +517,21 @@ impl Pruner {
     }
 }
 
-/// Returns whether the eviction record at `key` is the batch's last, so that the batch may be
+/// Returns whether an eviction record is the batch's last, so that the batch may be
 /// deleted. That is not the case if a cut has since taken payments of the batch. Such a cut writes
 /// a later eviction record, through which the batch is deleted.
-fn is_last_eviction(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
-    // The replica may be evicting the batch right now, which moves it from `Live` to `Forgotten`.
+fn is_last_eviction(reader: &dyn Reader, (epoch, digest): (Epoch, Digest)) -> bool {
+    // The replica may be evicting the batch right now, which moves it from `LIVE` to `FORGOTTEN`.
     // Read the columns in that same order, so that we see the batch in at least one of them.
-    let last = || reader.get(Column::Forgotten, &stored::last_forgotten_key(digest));
-    let is_passed = |last: Vec<u8>| {
-        Epoch::from_bytes(&last, 8).is_ok_and(|last| *stored::forgotten_key(last, digest) <= *key)
-    };
-    reader.get(Column::Live, &digest.0).is_none() && last().is_none_or(is_passed)
+    !stored::LIVE.has(reader, digest)
+        && stored::LAST_FORGOTTEN.get(reader, digest).is_none_or(|last| last <= epoch)
 }
 
-fn delete_batch(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
-    let key = digest.0.to_vec();
-    let mut writes = vec![stored::delete(Column::Forgotten, stored::last_forgotten_key(digest))];
-    let applied = reader.range(Column::Applied, &key, &key, MAX_REPLICAS);
-    writes.extend(applied.into_iter().map(|(key, _)| stored::delete(Column::Applied, key)));
-    writes.push(stored::delete(Column::Certificate, key.clone()));
-    writes.push(stored::delete(Column::Batch, key));
-    writes
+fn delete_batch(reader: &dyn Reader, digest: Digest) -> impl Iterator<Item = Write> {
+    let applied = stored::APPLIED.scan(reader).under(digest).keys();
+    applied.map(|key| stored::APPLIED.delete(key)).chain([
+        stored::LAST_FORGOTTEN.delete(digest),
+        stored::CERTIFICATES.delete(digest),
+        stored::BATCHES.delete(digest),
+    ])
 }

@@ -6,7 +6,6 @@
 
 use crate::context::Cx;
 use crate::effect::Event;
-use crate::ports::Column;
 use crate::prune::HEADERS_MIN;
 use crate::stored::{self, RemoteShard};
 use smt_types::ShardAddress;
@@ -29,7 +28,7 @@ impl RemoteHeaders {
     /// peers may request it.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
-        if let Some(known) = stored::header(cx.reader, shard, epoch) {
+        if let Some(known) = stored::HEADERS.get(cx.reader, (shard, epoch)) {
             // Two different headers for one epoch mean that the shard has more faulty replicas than
             // its committee tolerates. We cannot repair that, only report it.
             if known.header != certified.header && self.forked.insert(shard) {
@@ -46,16 +45,12 @@ impl RemoteHeaders {
         }
         let is_old =
             epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0 && epoch != remote.linked;
-        let row = stored::put(Column::Other, stored::shard_key(shard), remote);
+        let row = stored::REMOTE_SHARDS.put(shard, remote);
         if *remote != before {
             cx.write(row);
         }
         if !is_old {
-            cx.write(stored::put(
-                Column::Header,
-                stored::shard_number_key(shard, epoch.0),
-                certified,
-            ));
+            cx.write(stored::put_header(certified));
         }
         !is_old
     }

@@ -336,7 +336,7 @@ fn is_store_newer_than_seat(
         .map(|(_, last)| last.header.dense.time_us.saturating_add(MAX_DRIFT_US))
         .max()
         .unwrap_or(0);
-    stored::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
+    stored::HELD_SINCE.get(reader, *key).is_some_and(|held_us| held_us > seated_us)
 }
 
 fn why_irrelevant(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored> {

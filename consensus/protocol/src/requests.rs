@@ -10,18 +10,17 @@
 //! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A
 //! voter also refuses a payment if the id that would revoke it is used.
 //!
-//! Each id in a cut gets a row in `Column::Request`, which outlasts its epoch. The rows are written
+//! Each id in a cut gets a row in `REQUESTS`, which outlasts its epoch. The rows are written
 //! late (`index.rs`), so recent ids are kept in memory too. A new id can then be checked without
 //! reading the store.
 
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
-use crate::ports::{Column, JoinedPayment, Reader, RequestKey, Write};
-use crate::stored;
+use crate::ports::{JoinedPayment, Reader, RequestKey, Write};
+use crate::stored::{REQUEST_SPAN, REQUESTS, RequestSpan};
 use crate::table::Table;
-use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::clock::MAX_DRIFT_US;
-use smt_types::{Address, Canonical as _, Epoch, Payment, PaymentId, RequestId};
+use smt_types::{Address, Epoch, Payment, PaymentId, RequestId};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
@@ -38,8 +37,6 @@ const SCAN_IDS_MIN: usize = 4;
 /// The number of rows that are scanned for each such id. Together they cost about half a look-up.
 const SCAN_ROWS_PER_ID: usize = 8;
 
-const SPAN: &[u8] = b"ids";
-
 /// Why a replica refuses a request id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spent {
@@ -49,28 +46,12 @@ pub enum Spent {
     TooOld,
 }
 
-#[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
-struct Span {
-    /// The floor, in microseconds since 1970.
-    floor_us: u64,
-    /// The highest floor that has been lowered because it was in the future, or 0. Unknown ids up
-    /// to this time stay refused for as long as they are in the future too.
-    lowered_us: u64,
-    /// The newest cut whose ids the store has.
-    epoch: Epoch,
-    count: u64,
-}
-
 /// Returns the writes that copy the written ids and the floor from the store `old` to a new one.
 /// Returns `None` unless `old` has the ids up to the cut of `epoch`.
 pub(crate) fn inherit(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<Item = Write>> {
-    let span = stored::get::<Span>(old, Column::Kept, SPAN).filter(|span| span.epoch == epoch)?;
-    let written = stored::rows(old, Column::Request, &[], &[]).map(|(key, value)| Write {
-        column: Column::Request,
-        key,
-        value: Some(value),
-    });
-    let span = stored::put(Column::Kept, SPAN.to_vec(), &Span { epoch: Epoch(0), ..span });
+    let span = REQUEST_SPAN.get(old, ()).filter(|span| span.epoch == epoch)?;
+    let written = REQUESTS.scan(old).rows().map(|(key, payment)| REQUESTS.put(key, &payment));
+    let span = REQUEST_SPAN.put((), &RequestSpan { epoch: Epoch(0), ..span });
     Some(written.chain([span]))
 }
 
@@ -155,7 +136,7 @@ struct Scanned {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
-    span: Span,
+    span: RequestSpan,
     /// The ids that are later than `stored_us`, and all whose rows the store may lack.
     recent: Recent,
     /// The latest time that an id can have if it is only in the store.
@@ -164,8 +145,8 @@ pub(crate) struct Requests {
     ahead: u64,
     /// The rows that the store still lacks, for ids that came with a fetched state.
     adopted: Vec<Write>,
-    /// The key at which the search for the oldest rows resumes, so that it skips deleted rows.
-    oldest: Vec<u8>,
+    /// The key after which the search for the oldest rows resumes, so that it skips deleted rows.
+    oldest: RequestKey,
     /// The rows that were read ahead. They are dropped whenever ids are evicted from `recent`,
     /// because the copy may lack those.
     scanned: Option<Scanned>,
@@ -178,12 +159,12 @@ impl Requests {
     pub(crate) fn restore(cx: &Cx<'_>) -> Requests {
         let (newest_us, ahead) = cx.ledger.request_ids();
         let epoch = cx.ledger.epoch();
-        let stored: Option<Span> = stored::get(cx.reader, Column::Kept, SPAN);
+        let stored = REQUEST_SPAN.get(cx.reader, ());
         let (mut span, mut adopted) = (stored.unwrap_or_default(), Vec::new());
         if stored.is_none_or(|span| span.epoch != epoch) {
             span.floor_us = span.floor_us.max(newest_us);
-            let new = ahead.iter().filter(|(key, _)| stored::request(cx.reader, key).is_none());
-            adopted.extend(new.map(|(key, payment)| stored::put_request(key, payment)));
+            let new = ahead.iter().filter(|(key, _)| !REQUESTS.has(cx.reader, *key));
+            adopted.extend(new.map(|(key, payment)| REQUESTS.put(*key, payment)));
             span.count = span.count.saturating_add(adopted.len() as u64);
         }
         let epoch = Some(if adopted.is_empty() { epoch } else { epoch.next().unwrap_or(epoch) });
@@ -211,18 +192,14 @@ impl Requests {
             None => first,
         };
         let limit = old.len().saturating_mul(SCAN_ROWS_PER_ID);
-        let rows = cx.reader.range(Column::Request, &[], &from.to_key(), limit);
+        let rows = Vec::from_iter(REQUESTS.scan(cx.reader).from(from).limit(limit).rows());
         // With fewer rows than the limit, the store has no later ones.
         let mut end = if rows.len() < limit { last } else { from };
         let scanned =
             self.scanned.get_or_insert_with(|| Scanned { keys: first..=first, rows: Table::new() });
-        for (key, value) in rows {
-            if let Some(key) = RequestKey::from_key(&key)
-                && let Ok(payment) = PaymentId::from_bytes(&value, value.len())
-            {
-                scanned.rows.insert(key, payment);
-                end = end.max(key);
-            }
+        for (key, payment) in rows {
+            scanned.rows.insert(key, payment);
+            end = end.max(key);
         }
         scanned.keys = *scanned.keys.start()..=end;
     }
@@ -238,10 +215,10 @@ impl Requests {
         let stored = || match &self.scanned {
             _ if time_us > self.stored_us => None,
             Some(scanned) if scanned.keys.contains(&key) => scanned.rows.get(&key).copied(),
-            _ => stored::request(reader, &key),
+            _ => REQUESTS.get(reader, key),
         };
         let used = self.recent_use(payer, id).or_else(stored);
-        let Span { floor_us, lowered_us, .. } = self.span;
+        let RequestSpan { floor_us, lowered_us, .. } = self.span;
         let is_too_old = time_us <= floor_us
             || (now.saturating_add(AHEAD_US_MAX) < time_us && time_us <= lowered_us);
         used.map(Spent::By).or(is_too_old.then_some(Spent::TooOld))
@@ -300,7 +277,7 @@ impl Requests {
         let latest_us = cx.now.saturating_add(AHEAD_US_MAX);
         if self.span.floor_us > latest_us && cx.is_voting() {
             self.span.lowered_us = self.span.lowered_us.max(self.span.floor_us);
-            (self.span.floor_us, self.oldest) = (latest_us, Vec::new());
+            (self.span.floor_us, self.oldest) = (latest_us, RequestKey::default());
         }
         self.store_span(cx);
     }
@@ -312,8 +289,7 @@ impl Requests {
         // A cut can include an id that is older than the ids already deleted. So move `oldest`
         // back, or `forget` would skip its row.
         if let Some(first_us) = self.recent.remove_before(old_us, is_written) {
-            let first = RequestKey::first_at(first_us).to_key();
-            self.oldest = first.min(std::mem::take(&mut self.oldest));
+            self.oldest = self.oldest.min(RequestKey::first_at(first_us));
         }
         (self.stored_us, self.scanned) = (self.stored_us.max(old_us), None);
     }
@@ -327,8 +303,7 @@ impl Requests {
         let age_us = cx.id.params.ids_kept_us_min;
         let young = RequestKey::first_at(cx.now.min(cx.clocks.cut_us()).saturating_sub(age_us));
         let old_rows = |limit| {
-            let rows = cx.reader.range(Column::Request, &[], &self.oldest, limit).into_iter();
-            let keys = rows.filter_map(|(key, _)| RequestKey::from_key(&key));
+            let keys = REQUESTS.scan(cx.reader).after(self.oldest).limit(limit).keys();
             Vec::from_iter(keys.take_while(|key| *key < young))
         };
         // Look at one row first, because with a small limit the oldest row is often too young.
@@ -343,14 +318,14 @@ impl Requests {
             self.span.count = self.span.count.saturating_sub(1);
             self.recent.remove(&key);
             // Resume behind this key, because the reader shows the row until the step ends.
-            self.oldest = [key.to_key(), vec![0]].concat();
-            cx.write(stored::delete(Column::Request, key.to_key()));
+            self.oldest = key;
+            cx.write(REQUESTS.delete(key));
         }
         self.store_span(cx);
     }
 
     fn store_span(&self, cx: &mut Cx<'_>) {
-        cx.write(stored::put(Column::Kept, SPAN.to_vec(), &self.span));
+        cx.write(REQUEST_SPAN.put((), &self.span));
     }
 
     pub(crate) fn floor_us(&self) -> u64 {

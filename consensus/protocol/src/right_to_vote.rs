@@ -40,19 +40,21 @@ impl Parts {
         }
         if let Some(report) = &records.report
             && !stored::was_deleted(cx.reader, report.epoch)
-            && stored::report(cx.reader, report.epoch, report.view)
+            && stored::REPORTS
+                .get(cx.reader, (report.epoch, report.view))
                 .is_none_or(|mine| mine.digest() != report.digest())
         {
             cx.lost_record("a report");
         }
         for vote in records.cut_votes.iter() {
-            let mine = stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase);
+            let mine = stored::CUT_VOTES.get(cx.reader, (vote.epoch, vote.view, vote.phase));
             // Our store may lack the vote for a harmless reason: the vote is old and has been
             // pruned. In that case the store has newer votes of ours. A store that was lost, or
             // restored from an older backup, has no newer votes.
             let is_old = || {
                 stored::was_deleted(cx.reader, vote.epoch)
-                    || stored::seen(cx.reader, cx.me().replica)
+                    || stored::SEEN
+                        .get(cx.reader, cx.me().replica)
                         .is_some_and(|newest| newest.epoch > vote.epoch)
             };
             if mine.as_ref().map_or_else(|| !is_old(), |mine| mine.value != vote.value) {
@@ -61,7 +63,11 @@ impl Parts {
         }
         if let Some(change) = &records.view_change
             && !stored::was_deleted(cx.reader, change.epoch)
-            && !stored::view_changes(cx.reader, change.epoch).iter().any(|c| c.view == change.view)
+            && !stored::VIEW_CHANGES
+                .scan(cx.reader)
+                .under(change.epoch)
+                .values()
+                .any(|c| c.view == change.view)
         {
             cx.lost_record("a view change");
         }
@@ -143,14 +149,15 @@ impl Parts {
             // Just after a cut, or if the asker has long been offline, use its newest vote in a
             // decided cut.
             cut_votes.extend(
-                stored::seen(reader, asker)
+                stored::SEEN
+                    .get(reader, asker)
                     .filter(|vote| vote.committee == cx.id.committee.digest()),
             );
         }
         let stored = batch.is_none().then(|| cx.newest_number(asker)).flatten();
         let stored = stored.and_then(|number| cx.numbered(asker, number));
         let stored =
-            stored.and_then(|digest| stored::batch(reader, &digest)).map(|(batch, _)| batch);
+            stored.and_then(|digest| stored::BATCHES.get(reader, digest)).map(|(batch, _)| batch);
         let batch = batch.or(stored.as_ref().map(|batch| (&batch.header, batch.signature)));
         let (log_vote, entry) = self.order.records_of(asker);
         Records {

@@ -43,9 +43,10 @@ impl<L: Ledger> Replica<L> {
         if !self.is_voting() {
             return Err(NoFinding::NotVoting);
         }
-        let (ran, message) = match stored::first_attempt(reader, &call) {
+        let (ran, message) = match stored::FIRST_ATTEMPTS.get(reader, stored::call_key(&call)) {
             Some((id, method, arguments)) => {
-                let (ordinal, outcome) = stored::outcome(reader, &id).ok_or(NoFinding::TooOld)?;
+                let (ordinal, outcome) =
+                    stored::OUTCOMES.get(reader, id).ok_or(NoFinding::TooOld)?;
                 let message = outcome.as_ref().err().map(|failure| failure.text.clone());
                 let outcome = outcome.map_err(|failure| failure.word().to_owned());
                 (Some(RanCall { ordinal, method, arguments, outcome }), message)

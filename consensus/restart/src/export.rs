@@ -5,7 +5,7 @@
 
 use crate::error::RestartError;
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::{Column, Ledger, Network, Reader, stored};
+use smt_consensus::{Ledger, Network, Reader, stored};
 use smt_ledger::history::StoredHistory;
 use smt_ledger::snapshot::Opening;
 use smt_ledger::{Contents, ShardLedger, history};
@@ -17,9 +17,7 @@ use smt_types::log::{Entry, LogCertificate};
 use smt_types::message::NodeId;
 use smt_types::report::Report;
 use smt_types::vote::Vote;
-use smt_types::{
-    Bounded, Canonical, Digest, Epoch, Excerpt, HandOver, ShardAddress, SnapshotHeader,
-};
+use smt_types::{Bounded, Digest, Epoch, Excerpt, HandOver, ShardAddress, SnapshotHeader};
 use std::collections::BTreeSet;
 
 /// How many bytes of already delivered credits an export keeps per channel by default. This is
@@ -95,8 +93,7 @@ impl State {
         let certified = certified.filter(|found| found.header.epoch < ledger.epoch())?;
         let epoch = certified.header.epoch;
         let (contents, channels) = ledger.undo_to(store, epoch)?;
-        let opening =
-            Opening { certified, parts: history::stored_parts(store, epoch)?.0, channels };
+        let opening = Opening { certified, parts: history::PARTS.get(store, epoch)?.0, channels };
         State::read(store, opening, contents)
     }
 }
@@ -128,14 +125,14 @@ impl Export {
         let earlier = (1..epoch.0)
             .rev()
             .take(EARLIER_HEADERS)
-            .map_while(|epoch| stored::own_header(store, Epoch(epoch)));
-        let hand_overs = stored::rows(store, Column::HandOver, &[], &[]);
+            .map_while(|epoch| stored::OWN_HEADERS.get(store, Epoch(epoch)));
+        let hand_overs = stored::HAND_OVERS.scan(store).values();
 
         let (mut parcels, mut neighbours) = (Vec::new(), Vec::new());
         let remotes = stored::remote_shards(store);
         for peer in network.routes.adjacent(node.shard) {
             let remote = remotes.get(&peer).copied().unwrap_or_default();
-            let linked = stored::header(store, peer, remote.linked);
+            let linked = stored::HEADERS.get(store, (peer, remote.linked));
             let offered = linked
                 .as_ref()
                 .and_then(|linked| linked.changes.with(node.shard))
@@ -145,7 +142,7 @@ impl Export {
             // consumed, and those that have arrived but are not consumed yet.
             parcels.extend(newest_parcels(
                 store,
-                Column::Outbox,
+                stored::OUTBOX,
                 peer,
                 remote.consumed,
                 sent,
@@ -153,7 +150,7 @@ impl Export {
             ));
             parcels.extend(newest_parcels(
                 store,
-                Column::Inbox,
+                stored::INBOX,
                 peer,
                 received,
                 received,
@@ -161,13 +158,15 @@ impl Export {
             ));
             parcels.extend(newest_parcels(
                 store,
-                Column::Inbox,
+                stored::INBOX,
                 peer,
                 received,
                 offered.unwrap_or(0),
                 0,
             ));
-            neighbours.extend(linked.into_iter().chain(stored::header(store, peer, remote.newest)));
+            neighbours.extend(
+                linked.into_iter().chain(stored::HEADERS.get(store, (peer, remote.newest))),
+            );
         }
         Ok(Export {
             node,
@@ -179,12 +178,10 @@ impl Export {
                 .take(EARLIER_HEADERS)
                 .find_map(|epoch| stored::reports(store, Epoch(epoch)).pop()),
             earlier: earlier.map(|own| own.header).collect(),
-            hand_overs: hand_overs
-                .filter_map(|(_, value)| HandOver::from_bytes(&value, value.len()).ok())
-                .collect(),
+            hand_overs: hand_overs.collect(),
             batches: batches(store, oldest, epoch),
             entries,
-            fixed: stored::log_proof(store),
+            fixed: stored::LOG_PROOF.get(store, ()),
             parcels,
             neighbours,
             fallback,
@@ -242,11 +239,11 @@ fn certified_header(
             signatures: Bounded::default(),
         });
     }
-    stored::header(store, shard, epoch)
+    stored::HEADERS.get(store, (shard, epoch))
 }
 
 fn own_header(store: &dyn Reader, epoch: Epoch) -> Option<CertifiedHeader> {
-    let own = stored::own_header(store, epoch)?;
+    let own = stored::OWN_HEADERS.get(store, epoch)?;
     let signatures =
         Bounded::truncated(own.signed.into_iter().map(|signed| signed.signature).collect());
     Some(CertifiedHeader { header: own.header, changes: own.changes, signatures })
@@ -255,31 +252,32 @@ fn own_header(store: &dyn Reader, epoch: Epoch) -> Option<CertifiedHeader> {
 /// Returns the batches that may still have payments outside any cut, and those of the cuts from
 /// `oldest` to `newest`, each with its votes.
 fn batches(store: &dyn Reader, oldest: Epoch, newest: Epoch) -> Vec<(Excerpt, Vec<Vote>)> {
-    let live = stored::rows(store, Column::Live, &[], &[])
-        .filter_map(|(key, _)| key.try_into().ok().map(Digest));
-    let mut digests: BTreeSet<Digest> = live.collect();
+    let mut digests: BTreeSet<Digest> = stored::LIVE.scan(store).keys().collect();
     let epochs = oldest.0..=newest.0;
     for cut in epochs.filter_map(|epoch| stored::decision(store, Epoch(epoch))) {
         digests.extend(cut.value.bits.iter().map(|bits| bits.header));
     }
     let with_votes = |digest: &Digest| {
-        let (batch, own) = stored::batch(store, digest)?;
-        let certificate = stored::certificate(store, digest);
+        let (batch, own) = stored::BATCHES.get(store, *digest)?;
+        let certificate = stored::CERTIFICATES.get(store, *digest);
         Some((
             batch,
             certificate.iter().flat_map(|certificate| certificate.votes()).chain(own).collect(),
         ))
     };
-    let shelved = stored::shelved(store).map(|(excerpt, votes)| (excerpt, votes.votes().collect()));
+    let shelved = stored::SHELF
+        .scan(store)
+        .values()
+        .map(|(excerpt, votes)| (excerpt, votes.votes().collect()));
     digests.iter().filter_map(with_votes).chain(shelved).collect()
 }
 
 /// Returns parcels of the channel with `peer`, newest first: those with the credits `first..end`,
-/// and then about `bytes` bytes of older parcels. Stops early at a missing parcel. `column` selects
+/// and then about `bytes` bytes of older parcels. Stops early at a missing parcel. `rows` selects
 /// the outbox or the inbox.
 fn newest_parcels(
     store: &dyn Reader,
-    column: Column,
+    rows: stored::Parcels,
     peer: ShardAddress,
     first: u64,
     mut end: u64,
@@ -288,7 +286,7 @@ fn newest_parcels(
     let mut parcels = Vec::new();
     while (end > first || bytes > 0)
         && let Some(parcel) =
-            end.checked_sub(1).and_then(|number| stored::parcel(store, column, peer, number))
+            end.checked_sub(1).and_then(|number| stored::parcel(store, rows, peer, number))
     {
         if end <= first {
             bytes = bytes.saturating_sub(borsh::object_length(&parcel).unwrap_or(usize::MAX));

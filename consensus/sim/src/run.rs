@@ -42,7 +42,11 @@ pub struct Outcome {
 #[must_use]
 pub fn simulate(seed: u64, options: Options) -> Outcome {
     let mut world = World::new(seed, options);
-    let verdict = match guarded(|| world.run()) {
+    let ran = guarded(|| world.run()).and_then(|()| {
+        let readable = world.stores().try_for_each(|(_, store)| store.check_readable());
+        readable.map_err(|row| ("rows are readable", row.to_string()))
+    });
+    let verdict = match ran {
         Err((name, what)) => Verdict::Failed(name, what),
         Ok(())
             if world.counts.faults.is_empty()

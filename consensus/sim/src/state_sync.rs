@@ -6,7 +6,7 @@
 use crate::keys::StandInChecker;
 use crate::store::Store;
 use crate::watch::Broken;
-use smt_consensus::{Column, Network, Replica, Write, adopt, channels, stored};
+use smt_consensus::{Network, Replica, Write, adopt, channels, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Outbox};
 use smt_types::Epoch;
@@ -38,7 +38,7 @@ impl Fetched {
 
         replica.ledger_mut().hold();
         let (certified, decision) =
-            stored::header(store, shard, epoch).zip(stored::decision(store, epoch)).unwrap();
+            stored::HEADERS.get(store, (shard, epoch)).zip(stored::decision(store, epoch)).unwrap();
         let manifest = replica.ledger().held().unwrap().manifest(certified, decision);
         manifest.verify(&succession, checker).map_err(refused)?;
         let mut assembly = Assembly::new(manifest);
@@ -63,10 +63,10 @@ impl Fetched {
             while let missing = backlog.missing()
                 && !missing.is_empty()
                 && let Some(stretch) =
-                    stored::stretch(store, Column::Outbox, destination, missing.start, missing.end)
+                    stored::stretch(store, stored::OUTBOX, destination, missing.start, missing.end)
             {
                 backlog.take(&stretch).map_err(refused)?;
-                let row = |parcel| stored::put_parcel(Column::Outbox, destination, parcel);
+                let row = |parcel| stored::put_parcel(stored::OUTBOX, destination, parcel);
                 writes.extend(stretch.0.iter().map(row));
             }
             writes.extend(outbox.writes());

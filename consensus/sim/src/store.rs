@@ -5,7 +5,8 @@
 
 use crate::random::Random;
 use crate::shape::Shape;
-use smt_consensus::ports::{Column, Reader, Write};
+use smt_consensus::ports::{Column, Reader, Unreadable, Write};
+use smt_consensus::stored;
 use smt_types::ShardAddress;
 use std::collections::BTreeMap;
 
@@ -86,6 +87,16 @@ impl Store {
         })
     }
 
+    /// Decodes every row. A real replica would stop at one that it cannot decode, so no liar may be
+    /// able to make it write one.
+    pub fn check_readable(&self) -> Result<(), Unreadable> {
+        for typed in smt_ledger::all_rows().iter().chain(stored::ALL_ROWS) {
+            let mut rows = self.now.get(&typed.column()).into_iter().flatten();
+            rows.try_for_each(|(key, value)| typed.decode(key, value).map(drop))?;
+        }
+        Ok(())
+    }
+
     /// Entries of a column.
     #[must_use]
     pub fn len(&self, column: Column) -> usize {
@@ -112,5 +123,9 @@ impl Reader for Store {
             .take(limit)
             .map(|(key, value)| (key.clone(), value.clone()))
             .collect()
+    }
+
+    fn unreadable(&self, row: Unreadable) {
+        panic!("a replica has written what it cannot read: {row}");
     }
 }

@@ -50,6 +50,7 @@ use crate::hold;
 use crate::shape::Shape;
 use crate::store::Store;
 use smt_consensus::ports::{Column, Reader as _, Write};
+use smt_consensus::stored::Key as _;
 use smt_consensus::stored::{self, StoredHeader};
 use smt_consensus::{Effect, Effects, Event, Stage};
 use smt_types::batch::Batch;
@@ -73,6 +74,8 @@ pub enum Fact {
     Header(Box<StoredHeader>),
     /// An operation has run: key and value of its outcome, or of its outputs.
     Ran(Vec<u8>, Vec<u8>),
+    /// The outputs of an operation, which follow its outcome.
+    Outputs(Vec<u8>, Vec<u8>),
 }
 
 impl Fact {
@@ -81,12 +84,13 @@ impl Fact {
     pub fn is_in(&self, store: &Store) -> bool {
         let (column, key, bytes) = match self {
             Fact::Cut(decision) => {
-                (Column::Cut, stored::epoch_key(decision.value.epoch), decision.to_bytes())
+                (Column::Cut, decision.value.epoch.to_key(), decision.to_bytes())
             }
             Fact::Header(stored) => {
-                (Column::OwnHeader, stored::epoch_key(stored.header.epoch), stored.to_bytes())
+                (Column::OwnHeader, stored.header.epoch.to_key(), stored.to_bytes())
             }
             Fact::Ran(id, record) => (Column::Outcome, id.clone(), record.clone()),
+            Fact::Outputs(id, record) => (Column::Outputs, id.clone(), record.clone()),
         };
         store.get(column, &key) == Some(bytes)
     }
@@ -111,6 +115,7 @@ pub fn facts(writes: &[Write]) -> Vec<Fact> {
                 );
             }
             Column::Outcome => found.push(Fact::Ran(write.key.clone(), value.clone())),
+            Column::Outputs => found.push(Fact::Outputs(write.key.clone(), value.clone())),
             _ => {}
         }
     }
@@ -289,7 +294,7 @@ impl Watch {
 
     /// A replica's own vote on a batch counts once it is written, even if it has not left.
     fn own_vote(&mut self, node: NodeId, batch: &Digest, store: &Store) {
-        if let Some((_, Some(own))) = stored::batch(store, batch) {
+        if let Some((_, Some(own))) = stored::BATCHES.get(store, *batch) {
             self.votes.entry(*batch).or_default().insert(node.replica, own.bits);
         }
     }
@@ -318,6 +323,7 @@ impl Watch {
             Fact::Cut(decision) => self.cut(node, decision, store),
             Fact::Header(stored) => self.header(node, stored),
             Fact::Ran(id, record) => self.outcome(node, id, record),
+            Fact::Outputs(id, record) => self.outputs(node, id, record),
         }
     }
 

@@ -85,8 +85,11 @@ mod rpc_server;
 mod settings;
 mod store_errors;
 #[cfg(target_os = "linux")]
+mod store_migration;
+#[cfg(target_os = "linux")]
 mod store_power_loss;
 mod store_space;
+mod store_unreadable;
 mod stored_formats;
 mod testnet_guide;
 mod two_networks;

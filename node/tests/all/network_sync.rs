@@ -23,7 +23,6 @@ use smt_gossip::{
 use smt_harness::{Signal, probe};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
 use smt_replica::peers::{forwarded, tag};
-use smt_store::disk::Committed;
 use smt_store::{Store, StoreContext};
 use smt_types::message::NodeId;
 use smt_types::{Canonical, ShardAddress, SnapshotHeader};
@@ -509,7 +508,7 @@ fn a_snapshot_is_exported_checked_and_started_from() {
         if Store::exists(&state) {
             let context = StoreContext::new(1 << 20, 1 << 19);
             let store = Store::examine(&state, &context).unwrap().store;
-            let ledger = ShardLedger::open(ShardAddress::ROOT, &Committed(&store)).unwrap();
+            let ledger = ShardLedger::open(ShardAddress::ROOT, &store).unwrap();
             assert!(ledger.epoch().0 >= 4, "killed in sync {kill_at}");
         } else {
             assert!(!is_done);

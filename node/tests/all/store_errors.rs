@@ -70,12 +70,12 @@ fn what_is_committed_is_read_back_in_order() {
     assert_eq!(store.get(Column::Outbox, b"b2").unwrap(), None);
     // Later writes of a set win.
     let (mut set, mut later) = (WriteSet::new(), WriteSet::new());
-    set.put(Column::Meta, b"k", "1");
-    later.delete(Column::Meta, b"k");
-    later.put(Column::Meta, b"k", "2");
+    set.put(Column::Proposal, b"k", "1");
+    later.delete(Column::Proposal, b"k");
+    later.put(Column::Proposal, b"k", "2");
     set.append(later);
     store.commit(set, Durability::Buffered).unwrap();
-    assert_eq!(store.get(Column::Meta, b"k").unwrap().unwrap(), b"2");
+    assert_eq!(store.get(Column::Proposal, b"k").unwrap().unwrap(), b"2");
     let counters = store.counters();
     assert_eq!((counters.synced_commits, counters.buffered_commits), (1, 1));
     assert!(counters.bytes_written > 0);
@@ -111,10 +111,10 @@ fn stores_of_one_context_are_apart_and_outlive_their_handles() {
             .map(|n| Store::open(&home.path().join(n.to_string()), &context, &[n]).unwrap())
             .collect();
         for (n, store) in stores.iter().enumerate() {
-            let found = store.get(Column::Meta, b"who").unwrap();
+            let found = store.get(Column::Proposal, b"who").unwrap();
             assert_eq!(found, round.checked_sub(1).map(|before| vec![n as u8, before]));
             let mut set = WriteSet::new();
-            set.put(Column::Meta, b"who", [n as u8, round]);
+            set.put(Column::Proposal, b"who", [n as u8, round]);
             store.commit(set, Durability::Synced).unwrap();
         }
         assert!(context.write_buffer_bytes_used() > 0);
@@ -203,7 +203,7 @@ fn an_oversized_set_is_refused_and_the_store_goes_on() {
     let dir = tempfile::tempdir().unwrap();
     let store = open(dir.path()).unwrap();
     let mut set = WriteSet::new();
-    set.put(Column::Meta, b"k", vec![0; MAX_WRITE_SET_BYTES]);
+    set.put(Column::Proposal, b"k", vec![0; MAX_WRITE_SET_BYTES]);
     let error = store.commit(set, Durability::Buffered).unwrap_err();
     assert!(matches!(error, StoreError::TooLarge { .. }));
     assert!(!store.is_failed());

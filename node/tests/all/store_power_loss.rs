@@ -36,7 +36,7 @@ fn value(n: u64) -> Vec<u8> {
 fn set(n: u64) -> WriteSet {
     let mut set = WriteSet::new();
     set.put(Column::Batch, &n.to_be_bytes(), value(n));
-    set.put(Column::Meta, b"last", n.to_be_bytes());
+    set.put(Column::Proposal, b"last", n.to_be_bytes());
     if let Some(old) = n.checked_sub(KEPT) {
         set.delete(Column::Batch, &old.to_be_bytes());
     }
@@ -46,7 +46,7 @@ fn set(n: u64) -> WriteSet {
 /// The last record; every one of the kept ones before it is there, byte for byte, and nothing else.
 fn last(store: &Store) -> u64 {
     let last = store
-        .get(Column::Meta, b"last")
+        .get(Column::Proposal, b"last")
         .unwrap()
         .map_or(0, |bytes| u64::from_be_bytes(bytes.try_into().unwrap()));
     let mut expected = last.saturating_sub(KEPT);
@@ -79,7 +79,7 @@ fn child_process_writes_to_a_store() {
     let dir = Path::new(&dir);
     let store = open(dir);
     let first = store
-        .get(Column::Meta, b"last")
+        .get(Column::Proposal, b"last")
         .unwrap()
         .map_or(0, |bytes| u64::from_be_bytes(bytes.try_into().unwrap()))
         + 1;

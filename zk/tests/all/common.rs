@@ -237,7 +237,7 @@ impl Network {
             let with = |number| {
                 smt_consensus::stored::parcel(
                     &source.rows,
-                    smt_consensus::Column::Outbox,
+                    smt_consensus::stored::OUTBOX,
                     here,
                     number,
                 )

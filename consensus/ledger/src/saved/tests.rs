@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::account::leaf_of;
+use smt_consensus::{Column, Unreadable};
 use smt_types::{Amount, Domain, Seq, hash};
 use std::collections::BTreeMap;
 
@@ -24,6 +25,10 @@ impl Reader for Shard {
             .take(limit)
             .map(|(key, value)| (key.clone(), value.clone()))
             .collect()
+    }
+
+    fn unreadable(&self, row: Unreadable) {
+        panic!("{row}");
     }
 }
 

@@ -12,7 +12,7 @@ use crate::common::{Owner, Random, genesis, owners, value};
 use crate::store::Store;
 
 use proptest::prelude::*;
-use smt_consensus::ports::{Column, Known, Ledger, arrived};
+use smt_consensus::ports::{Known, Ledger, arrived};
 use smt_consensus::routes::Routes;
 use smt_consensus::stored;
 use smt_ledger::ShardLedger;
@@ -140,7 +140,7 @@ impl Network {
 
     /// Credits of `source` to `own` that its newest cut has numbered, read from its store.
     fn outbox(&self, source: &Shard, own: ShardAddress) -> Vec<Parcel> {
-        let with = |number| stored::parcel(&source.stores[0], Column::Outbox, own, number);
+        let with = |number| stored::parcel(&source.stores[0], stored::OUTBOX, own, number);
         std::iter::successors(with(0), |parcel| with(parcel.after().count)).collect()
     }
 

@@ -409,7 +409,7 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
         store.write(writes);
     }
     let parcels =
-        smt_consensus::stored::stretch(&store, smt_consensus::Column::Outbox, THERE, 0, 2)
+        smt_consensus::stored::stretch(&store, smt_consensus::stored::OUTBOX, THERE, 0, 2)
             .unwrap()
             .0
             .to_vec();

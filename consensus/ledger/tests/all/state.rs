@@ -156,21 +156,29 @@ fn damaged_stores_are_refused() {
     let other = ShardAddress::new(1, 1).unwrap();
     assert!(matches!(ShardLedger::open(other, &store), Err(LedgerError::Shard { .. })));
 
-    let damaged = |column, key: Vec<u8>, value: Vec<u8>| {
+    let with = |column, key: Vec<u8>, value: Vec<u8>| {
         let mut store = store.clone();
         store.write(vec![Write { column, key, value: Some(value) }]);
-        ShardLedger::open(shard, &store).unwrap_err()
+        store
+    };
+    let damaged =
+        |column, key, value| ShardLedger::open(shard, &with(column, key, value)).unwrap_err();
+    // This store panics when the ledger reports a row to it.
+    let assert_reported = |column: Column, key, value| {
+        let store = with(column, key, value);
+        let panic =
+            std::panic::catch_unwind(|| drop(ShardLedger::open(shard, &store))).unwrap_err();
+        let text = panic.downcast::<String>().unwrap();
+        assert!(text.contains(&format!("column {column:?} cannot be decoded")), "{text}");
     };
     let (account, elsewhere) =
         (Account { balance: Amount(1), next_seq: Seq(0) }, own[1][0].address);
     let row = |address: Address| (1u64, Address::default(), vec![(address, account)]).to_bytes();
     let (first, second, own) = (vec![0; 8], 1u64.to_be_bytes().to_vec(), row(own[0][0].address));
-    for (key, value) in
-        [(vec![0; 7], own.clone()), (second, own.clone()), (first.clone(), [own, vec![0]].concat())]
-    {
-        let error = damaged(Column::Account, key, value);
-        assert!(matches!(error, LedgerError::Record { kind: "accounts", .. }), "{error}");
-    }
+    assert_reported(Column::Account, vec![0; 7], own.clone());
+    assert_reported(Column::Account, first.clone(), [own.clone(), vec![0]].concat());
+    let error = damaged(Column::Account, second, own);
+    assert!(matches!(error, LedgerError::Record { kind: "accounts" }), "{error}");
     assert!(matches!(
         damaged(Column::Account, first.clone(), row(elsewhere)),
         LedgerError::Accounts { .. }
@@ -181,16 +189,16 @@ fn damaged_stores_are_refused() {
         ShardLedger::open(shard, &without_row),
         Err(LedgerError::Record { kind: "accounts", .. })
     ));
-    for key in [vec![1, 0, 0, 0], vec![1, 0, 0, 0, 9], vec![1, 0, 0, 0, 0], vec![2, 0, 0, 0, 1]] {
+    for key in [vec![1, 0, 0, 0], vec![1, 0, 0, 0, 9]] {
+        assert_reported(Column::Link, key, vec![0; 112]);
+    }
+    for key in [vec![1, 0, 0, 0, 0], vec![2, 0, 0, 0, 1]] {
         assert!(matches!(
             damaged(Column::Link, key, vec![0; 112]),
             LedgerError::Record { kind: "link", .. }
         ));
     }
-    assert!(matches!(
-        damaged(Column::LedgerMeta, b"cut".to_vec(), vec![0; 9]),
-        LedgerError::Record { kind: "meta", .. }
-    ));
+    assert_reported(Column::LedgerMeta, Vec::new(), vec![0; 9]);
 }
 
 /// More accounts than one page of the store, and a root that does not depend on how they came in.

@@ -1,6 +1,6 @@
 //! A store in memory. The tests of smt-zk use it too.
 
-use smt_consensus::ports::{Column, Reader, Write};
+use smt_consensus::ports::{Column, Reader, Unreadable, Write};
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,5 +35,9 @@ impl Reader for Store {
             .range(start..)
             .take_while(|((c, key), _)| *c == column && key.starts_with(prefix));
         entries.take(limit).map(|((_, key), value)| (key.clone(), value.clone())).collect()
+    }
+
+    fn unreadable(&self, row: Unreadable) {
+        panic!("{row}");
     }
 }

@@ -11,13 +11,12 @@ use super::{BatchState, Certify, SlotState};
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
-use crate::ports::Column;
 use crate::stored::{self, StoredBatch};
 use crate::table::capacity_after_cut;
 use crate::verify::verified::BatchPayments;
 use smt_types::batch::Batch;
 use smt_types::vote::{Certificate, Vote};
-use smt_types::{BatchNumber, Bitmap, Canonical, Digest, Epoch, PaymentId, Slot};
+use smt_types::{BatchNumber, Bitmap, Digest, Epoch, PaymentId, Slot};
 
 pub(super) const KEEP_FOR_RECEIPTS: u64 = 16;
 
@@ -149,14 +148,12 @@ impl Certify {
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         self.locks.restore(cx);
-        for (key, value) in stored::rows(cx.reader, Column::Live, &[], &[]) {
-            let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
-            let digest = Digest(bytes);
-            let Some((batch, vote)) = stored::batch(cx.reader, &digest) else { continue };
+        for (digest, taken) in stored::LIVE.scan(cx.reader).rows() {
+            let Some((batch, vote)) = stored::BATCHES.get(cx.reader, digest) else { continue };
             if batch.header.committee != cx.id.committee.digest() {
                 // A batch of an earlier committee does not become live.
                 self.restore_closed(cx, digest, batch, vote.is_some());
-            } else if let Ok(Some(taken)) = Canonical::from_bytes(&value, value.len()) {
+            } else if let Some(taken) = taken {
                 self.await_receipts(cx, batch.header, taken, true);
             } else if let Some(batch) = batch.into_batch() {
                 self.restore_batch(cx, digest, batch, vote);
@@ -171,7 +168,7 @@ impl Certify {
         // The loop above has not done so if that batch was evicted. The newest cut's stamp may be
         // lower too, if the batch's payments entered cuts through other batches.
         let newest = newest.and_then(|number| cx.numbered(me, number));
-        if let Some((batch, _)) = newest.and_then(|digest| stored::batch(cx.reader, &digest)) {
+        if let Some((batch, _)) = newest.and_then(|digest| stored::BATCHES.get(cx.reader, digest)) {
             cx.clocks.merge_within(
                 cx.now,
                 Limit::Own,
@@ -218,7 +215,7 @@ impl Certify {
                 state.applied.values().map(|record| &record.bits),
             );
         }
-        if let Some(certificate) = stored::certificate(cx.reader, &digest) {
+        if let Some(certificate) = stored::CERTIFICATES.get(cx.reader, digest) {
             for vote in certificate.votes().filter(|vote| vote.replica != me) {
                 self.merge_vote(cx, vote);
             }
@@ -238,8 +235,8 @@ pub(super) fn evict(
     taken: &Bitmap,
     decided: Epoch,
 ) {
-    let column = if taken.is_empty() { Column::Unused } else { Column::Forgotten };
-    cx.effects.writes.extend(stored::forget(column, &batch.header, decided));
+    let evictions = if taken.is_empty() { stored::UNUSED } else { stored::FORGOTTEN };
+    cx.effects.writes.extend(stored::forget(evictions, &batch.header, decided));
     let bytes = |bits: &Bitmap| -> usize {
         bits.iter().filter_map(|index| borsh::object_length(batch.payment(index)?).ok()).sum()
     };
@@ -247,9 +244,9 @@ pub(super) fn evict(
         return;
     }
     if let Some(excerpt) = batch.only(taken) {
-        let key = excerpt.header.digest().0.to_vec();
+        let digest = excerpt.header.digest();
         votes.reduce_to(taken);
-        cx.write(stored::put(Column::Batch, key.clone(), &(excerpt, vote)));
-        cx.write(stored::put(Column::Certificate, key, &votes));
+        cx.write(stored::BATCHES.put(digest, &(excerpt, vote)));
+        cx.write(stored::CERTIFICATES.put(digest, &votes));
     }
 }

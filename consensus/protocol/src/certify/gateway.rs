@@ -74,7 +74,7 @@ impl Certify {
         if is_passed && self.index.joined(reader, id).is_some() {
             return Some(Stage::Snapshotted);
         }
-        if is_passed && stored::void(reader, id).is_some() {
+        if is_passed && stored::VOIDS.get(reader, *id).is_some() {
             return Some(Stage::Void);
         }
         if self.is_final(slot, id) {

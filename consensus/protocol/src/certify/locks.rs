@@ -19,7 +19,7 @@
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::context::{Cx, Timer};
 use crate::fetch::Fetcher;
-use crate::ports::{Column, Reader};
+use crate::ports::Reader;
 use crate::stored;
 use crate::table::Table;
 use crate::timeouts::Wait;
@@ -43,7 +43,7 @@ pub(crate) struct Locks {
 impl Locks {
     pub(super) fn restore(&mut self, cx: &mut Cx<'_>) {
         let mut from = Slot { payer: Address::default(), seq: Seq(0) };
-        while let Some(Slot { payer, .. }) = stored::next_lock(cx.reader, &from) {
+        while let Some((Slot { payer, .. }, _)) = stored::LOCKS.scan(cx.reader).from(from).first() {
             self.stored.insert(payer, ());
             self.wake(cx, payer);
             // Locks are ordered by payer and seq, so this skips to the next payer.
@@ -52,7 +52,7 @@ impl Locks {
     }
 
     pub(super) fn stored_payment(&self, reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
-        self.has_stored(&slot.payer).then(|| stored::lock(reader, slot)).flatten()
+        self.has_stored(&slot.payer).then(|| stored::LOCKS.get(reader, *slot)).flatten()
     }
 
     fn has_stored(&self, payer: &Address) -> bool {
@@ -64,7 +64,7 @@ impl Locks {
     pub(super) fn store(&mut self, cx: &mut Cx<'_>, state: &BatchState) {
         let open = state.locked.without(&state.passed);
         for (payment, _, slot) in open.iter().filter_map(|index| state.item(index)) {
-            cx.write(stored::put(Column::Lock, stored::slot_key(&slot), payment));
+            cx.write(stored::LOCKS.put(slot, payment));
             self.stored.insert(slot.payer, ());
             self.wake(cx, slot.payer);
         }
@@ -104,13 +104,11 @@ impl Locks {
     /// has a lock in the store.
     fn delete_passed(&mut self, cx: &mut Cx<'_>, payer: Address) -> Option<Seq> {
         let mut from = self.has_stored(&payer).then_some(Slot { payer, seq: Seq(0) })?;
-        while let Some(slot) =
-            stored::next_lock(cx.reader, &from).filter(|slot| slot.payer == payer)
-        {
+        while let Some((slot, _)) = stored::LOCKS.scan(cx.reader).under(payer).from(from).first() {
             if !cx.is_passed(&slot) {
                 return Some(slot.seq);
             }
-            cx.write(stored::delete(Column::Lock, stored::slot_key(&slot)));
+            cx.write(stored::LOCKS.delete(slot));
             from.seq = slot.seq.next()?;
         }
         self.stored.remove(&payer);

@@ -13,7 +13,6 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Event;
 use crate::fetch::Missing;
-use crate::ports::Column;
 use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::message::{Ask, Message};
@@ -97,7 +96,7 @@ impl Certify {
         if let Some(earlier) = self.pending_receipts.get(&digest) {
             passed.join(&earlier.passed);
         }
-        cx.write(stored::put(Column::Live, digest.0.to_vec(), &Some(&passed)));
+        cx.write(stored::LIVE.put(digest, &Some(passed.clone())));
         let lacks_receipts = completes && !cx.me().is_follower();
         let epochs = if lacks_receipts || cx.right.is_closing { KEEP_FOR_RECEIPTS } else { 0 };
         let until = Epoch(cx.ledger.epoch().0.saturating_add(epochs));
@@ -114,7 +113,7 @@ impl Certify {
             let Some(PendingReceipts { passed, .. }) = self.pending_receipts.get(digest) else {
                 continue;
             };
-            let before = stored::applied_by(cx.reader, digest, cx.me().replica);
+            let before = stored::APPLIED.get(cx.reader, (*digest, cx.me().replica));
             if before.as_ref().is_none_or(|before| !passed.is_subset(&before.bits)) {
                 let applied = self.applied_record(cx, digest, passed.clone(), before.as_ref());
                 cx.broadcast(Message::Applied(Box::new(applied)));
@@ -129,7 +128,7 @@ impl Certify {
             (batch.header.committee, batch.header.count)
                 == (applied.committee, applied.bits.count())
         };
-        if !stored::batch(cx.reader, &applied.header).is_some_and(fits) {
+        if !stored::BATCHES.get(cx.reader, applied.header).is_some_and(fits) {
             return;
         }
         let is_new = keep_applied(cx, &applied);
@@ -161,16 +160,16 @@ impl Certify {
             // batch from the shelf has no others.
             let is_closed = header.committee != cx.id.committee.digest();
             let Some((batch, vote)) =
-                is_closed.then(|| stored::batch(cx.reader, &digest)).flatten()
+                is_closed.then(|| stored::BATCHES.get(cx.reader, digest)).flatten()
             else {
-                cx.effects.writes.extend(stored::forget(Column::Forgotten, &header, decided));
+                cx.effects.writes.extend(stored::forget(stored::FORGOTTEN, &header, decided));
                 continue;
             };
             let joined = |index| self.index.joined(cx.reader, &batch.payment(index)?.payment.id());
             let taken = Bitmap::from_fn(header.count, |index| {
                 joined(index).is_some_and(|(through, ..)| through == digest)
             });
-            let votes = stored::certificate(cx.reader, &digest);
+            let votes = stored::CERTIFICATES.get(cx.reader, digest);
             let votes = votes.unwrap_or_else(|| Certificate::empty(&header));
             evict(cx, (batch, vote), votes, &taken, decided);
         }

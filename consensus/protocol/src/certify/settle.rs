@@ -8,7 +8,7 @@ use crate::context::Cx;
 use crate::effect::{Event, Ignored, Stage};
 use crate::fetch::Fetcher;
 use crate::planted::{Bug, planted};
-use crate::ports::{ApplyError, Column};
+use crate::ports::ApplyError;
 use crate::{invariant, stored};
 use smallvec::SmallVec;
 use smt_types::evidence::Evidence;
@@ -42,7 +42,7 @@ impl Certify {
             }
             return true;
         }
-        match stored::batch(cx.reader, &digest) {
+        match stored::BATCHES.get(cx.reader, digest) {
             // The certificate is of the current committee but the batch is not, so its signers are
             // Byzantine.
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
@@ -109,7 +109,7 @@ impl Certify {
         if fresh.is_empty() {
             return;
         }
-        cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &state.votes));
+        cx.write(stored::CERTIFICATES.put(digest, &state.votes));
         self.dirty.insert(digest);
         self.on_certified(cx, digest, &fresh);
     }
@@ -295,7 +295,7 @@ impl Certify {
             signature: Signature([0; 64]),
         };
         applied.signature = cx.id.signer.sign(&applied.digest());
-        cx.write(stored::put(Column::Applied, stored::applied_key(digest, me), &applied));
+        cx.write(stored::APPLIED.put((*digest, me), &applied));
         cx.sync();
         applied
     }
@@ -337,7 +337,7 @@ impl Certify {
             }
             return;
         }
-        if stored::has_batch(cx.reader, &applied.header) {
+        if stored::BATCHES.has(cx.reader, applied.header) {
             cx.ignore(Ignored::Decided);
             self.on_late_applied(cx, applied);
         } else {
@@ -367,8 +367,7 @@ impl Certify {
             return;
         }
         if applied.replica != cx.me().replica {
-            let key = stored::applied_key(&digest, applied.replica);
-            cx.write(stored::put(Column::Applied, key, &applied));
+            cx.write(stored::APPLIED.put((digest, applied.replica), &applied));
         }
         state.applied.insert(applied.replica, applied);
         let finals = Bitmap::at_least(
@@ -406,12 +405,13 @@ impl Certify {
 
     pub(crate) fn send_certificate(&self, cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
         let live = self.batches.get(digest).map(|state| state.batch.clone());
-        let Some(batch) = live.or_else(|| stored::batch(cx.reader, digest)?.0.into_batch()) else {
+        let Some(batch) = live.or_else(|| stored::BATCHES.get(cx.reader, *digest)?.0.into_batch())
+        else {
             return;
         };
         cx.send(to, Message::Batch(Box::new(batch), None));
         if let Some(votes) =
-            self.certificate(digest).or_else(|| stored::certificate(cx.reader, digest))
+            self.certificate(digest).or_else(|| stored::CERTIFICATES.get(cx.reader, *digest))
         {
             cx.send(to, Message::Certificate(Box::new(votes)));
         }
@@ -424,7 +424,7 @@ impl Certify {
         if live.is_some_and(|part| part.bits == vote.bits) {
             return;
         }
-        let stored = stored::batch(cx.reader, &vote.header).and_then(|(_, own)| own);
+        let stored = stored::BATCHES.get(cx.reader, vote.header).and_then(|(_, own)| own);
         if stored.is_none() && cx.is_number_deleted(vote.gateway, vote.number) {
             // The vote was pruned, not lost: pruning deletes a vote together with the stored record
             // of its batch number. The store may still have the batch, if the batch was received
@@ -439,7 +439,7 @@ impl Certify {
 
 /// Stops voting for good if the store lacks an applied record of ours that it has not pruned.
 pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
-    let mine = stored::applied_by(cx.reader, &applied.header, cx.me().replica);
+    let mine = stored::APPLIED.get(cx.reader, (applied.header, cx.me().replica));
     // Check for pruning even if the store has a record for this batch. We may have pruned the
     // record that the peer holds, received the batch again, and signed a different record.
     let is_deleted = stored::was_applied_deleted(cx.reader, applied.open_epoch);
@@ -451,21 +451,17 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
 /// Stores an applied record of a batch that is not live, if it extends its signer's stored one.
 /// Returns whether it did.
 pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
-    let known = stored::applied_by(cx.reader, &applied.header, applied.replica);
+    let known = stored::APPLIED.get(cx.reader, (applied.header, applied.replica));
     let is_new = known.is_none_or(|known| extends(applied, &known));
     if is_new {
-        cx.write(stored::put(
-            Column::Applied,
-            stored::applied_key(&applied.header, applied.replica),
-            applied,
-        ));
+        cx.write(stored::APPLIED.put((applied.header, applied.replica), applied));
         cx.event(Event::LateRecord);
     }
     is_new
 }
 
 fn send_applied(cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
-    if let Some(applied) = stored::applied_by(cx.reader, digest, cx.me().replica) {
+    if let Some(applied) = stored::APPLIED.get(cx.reader, (*digest, cx.me().replica)) {
         cx.send(to, Message::Applied(Box::new(applied)));
     }
 }

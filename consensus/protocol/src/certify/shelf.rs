@@ -10,7 +10,7 @@ use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::Fetcher;
 use crate::planted::{Bug, planted};
-use crate::ports::{Column, Known};
+use crate::ports::Known;
 use crate::stored;
 use crate::verify::verified::BatchPayments;
 use smt_types::report::BatchBits;
@@ -39,7 +39,7 @@ struct Shelved {
 
 impl Shelf {
     pub(super) fn restore(&mut self, cx: &Cx<'_>) {
-        for (excerpt, votes) in stored::shelved(cx.reader) {
+        for (excerpt, votes) in stored::SHELF.scan(cx.reader).values() {
             self.add(cx, BatchPayments::of(&excerpt.selected), excerpt, votes);
         }
     }
@@ -165,7 +165,7 @@ impl Certify {
         let Shelved { excerpt, votes, .. } = self.shelf.add(cx, payments, excerpt, votes);
         // Our prepare vote will promise that we can serve these payments, even after a crash.
         if !is_decided {
-            cx.write(stored::put(Column::Shelf, digest.0.to_vec(), &(excerpt, votes)));
+            cx.write(stored::SHELF.put_pair(digest, excerpt, votes));
         }
         true
     }
@@ -187,7 +187,7 @@ impl Certify {
             (None, Some(Shelved { excerpt, votes, .. })) if bits.is_subset(&excerpt.bits) => {
                 Some((excerpt.clone(), Some(votes.clone())))
             }
-            (None, _) => Some((stored::batch(cx.reader, digest)?.0, None)),
+            (None, _) => Some((stored::BATCHES.get(cx.reader, *digest)?.0, None)),
         }
     }
 
@@ -196,9 +196,7 @@ impl Certify {
     /// complete their receipts.
     pub(crate) fn clear_shelf(&mut self, cx: &mut Cx<'_>, value: &CutValue, is_behind: bool) {
         let mut shelved = std::mem::take(&mut self.shelf).batches;
-        shelved
-            .keys()
-            .for_each(|digest| cx.write(stored::delete(Column::Shelf, digest.0.to_vec())));
+        shelved.keys().for_each(|digest| cx.write(stored::SHELF.delete(*digest)));
         for BatchBits { header: digest, bits, .. } in value.bits.iter() {
             let outside = shelved.remove(digest).filter(|_| !self.batches.contains_key(digest));
             let Some(Shelved { excerpt, mut votes, .. }) = outside else { continue };
@@ -206,14 +204,15 @@ impl Certify {
             if votes.voters() > 0 {
                 // Store the votes, because a restart of the network counts them for the last cuts'
                 // payments.
-                stored::certificate(cx.reader, digest)
+                stored::CERTIFICATES
+                    .get(cx.reader, *digest)
                     .iter()
                     .for_each(|earlier| votes.join(earlier));
-                cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &votes));
+                cx.write(stored::CERTIFICATES.put(*digest, &votes));
             }
-            let (earlier, vote) = stored::batch(cx.reader, digest).unzip();
+            let (earlier, vote) = stored::BATCHES.get(cx.reader, *digest).unzip();
             earlier.iter().for_each(|earlier| excerpt.join(earlier));
-            cx.write(stored::put(Column::Batch, digest.0.to_vec(), &(&excerpt, vote.flatten())));
+            cx.write(stored::BATCHES.put_pair(*digest, &excerpt, &vote.flatten()));
             // With its number taken, the batch cannot enter the window later.
             self.reserve_number(cx, &excerpt.header, excerpt.signature);
             self.await_receipts(cx, excerpt.header, bits.clone(), !is_behind);

@@ -11,7 +11,7 @@ use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
-use crate::ports::{Column, Known, RequestKey};
+use crate::ports::{Known, RequestKey};
 use crate::table::Table;
 use crate::timeouts::Wait;
 use crate::verify::verified::BatchPayments;
@@ -102,7 +102,7 @@ impl Certify {
         match live.or_else(|| cx.numbered(gateway, number)) {
             Some(known) if known == header.digest() => NumberUse::ThisBatch,
             Some(other) => {
-                if let Some((first, _)) = stored::batch(cx.reader, &other) {
+                if let Some((first, _)) = stored::BATCHES.get(cx.reader, other) {
                     let pair = [(first.header, first.signature), (header.clone(), signature)]
                         .map(|(header, signature)| SignedBatchHeader { header, signature });
                     cx.record_misbehaviour(Evidence::Batches(Box::new(pair)), gateway);
@@ -286,7 +286,7 @@ impl Certify {
             if entry.applied.is_none() && joined.is_some() {
                 (entry.applied, entry.credited) = (Some(id), true);
             }
-            entry.void |= passed && joined.is_none() && stored::void(cx.reader, &id).is_some();
+            entry.void |= passed && joined.is_none() && stored::VOIDS.get(cx.reader, id).is_some();
             if entry.applied == Some(id) {
                 state.applied_here.set(index);
             }
@@ -309,7 +309,7 @@ impl Certify {
     fn store_batch(&self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<&Vote>) {
         let Some(state) = self.batches.get(digest) else { return };
         cx.write(stored::put_batch(digest, &state.batch, vote));
-        cx.write(stored::put(Column::Live, digest.0.to_vec(), &None::<Bitmap>));
+        cx.write(stored::LIVE.put(*digest, &None));
         store_number(cx, &state.batch.header, digest);
     }
 
@@ -525,7 +525,7 @@ impl Certify {
         if gateway == cx.me() {
             return;
         }
-        let Some((_, Some(vote))) = stored::batch(cx.reader, digest) else { return };
+        let Some((_, Some(vote))) = stored::BATCHES.get(cx.reader, *digest) else { return };
         let advice = match self.batches.contains_key(digest) {
             true => self
                 .judge(cx, digest)
@@ -564,6 +564,6 @@ fn repeats_a_slot(batch: &Batch) -> bool {
 }
 
 fn store_number(cx: &mut Cx<'_>, header: &BatchHeader, digest: &Digest) {
-    let key = stored::number_key(cx.id.committee.since(), header.gateway, header.number);
-    cx.write(stored::put(Column::Number, key, digest));
+    let key = (cx.id.committee.since(), header.gateway, header.number);
+    cx.write(stored::NUMBERS.put(key, digest));
 }

@@ -22,13 +22,12 @@ use crate::clocks::Stamp;
 use crate::context::Cx;
 use crate::effect::Event;
 use crate::planted::{Bug, planted};
-use crate::ports::Column;
 use crate::stored;
 use smt_types::credit::{Channel, Descent, MAX_PARCEL_CREDITS, Parcel, Stretch};
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::SourceCount;
-use smt_types::{Canonical, Epoch, ShardAddress};
+use smt_types::{Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The maximum number of headers of a source whose [`Stamp`]s are kept. Beyond that, a new header
@@ -112,10 +111,9 @@ impl Inbox {
         let (cursor, held, mut headers) =
             (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
         // This row has the end of the last finished walk, and the epoch of its header.
-        let row = cx.reader.get(Column::InboxTip, &stored::shard_key(source));
-        let stored = row.and_then(|row| <(u64, Epoch)>::from_bytes(&row, row.len()).ok());
+        let stored = stored::INBOX_TIPS.get(cx.reader, source);
         if let Some((count, epoch)) = stored.filter(|(count, _)| *count > cursor.count) {
-            let header = stored::header(cx.reader, source, epoch);
+            let header = stored::HEADERS.get(cx.reader, (source, epoch));
             headers.insert(
                 count,
                 header.as_ref().map_or(Proof { epoch, ..Proof::default() }, Proof::of),
@@ -313,18 +311,17 @@ impl Inbox {
     fn store(&self, cx: &mut Cx<'_>, parcels: &[Parcel]) {
         let (Some(first), Some(last)) = (parcels.first(), parcels.last()) else { return };
         // A parcel's key has the number of its last credit, which is its final count minus one.
-        let end = stored::shard_number_key(self.source, last.after().count);
-        let mut from = stored::shard_number_key(self.source, first.before().count);
-        while let Some((key, _)) =
-            cx.reader.range(Column::Inbox, &stored::shard_key(self.source), &from, 1).pop()
-            && key < end
+        let (end, mut from) = (last.after().count, first.before().count);
+        let inbox = |reader| stored::INBOX.scan(reader).under(self.source).limit(1);
+        while let Some((_, number)) = inbox(cx.reader).from((self.source, from)).keys().next()
+            && number < end
         {
-            from = [key.as_slice(), &[0]].concat();
-            cx.write(stored::delete(Column::Inbox, key));
+            from = number.saturating_add(1);
+            cx.write(stored::INBOX.delete((self.source, number)));
         }
         parcels
             .iter()
-            .for_each(|parcel| cx.write(stored::put_parcel(Column::Inbox, self.source, parcel)));
+            .for_each(|parcel| cx.write(stored::put_parcel(stored::INBOX, self.source, parcel)));
     }
 
     /// Finishes the walk if it has reached the stored credits, and starts the next walk.
@@ -339,11 +336,7 @@ impl Inbox {
                 self.headers.pop_last();
             }
             self.headers.insert(walk.end, proof);
-            cx.write(stored::put(
-                Column::InboxTip,
-                stored::shard_key(self.source),
-                &(walk.end, proof.epoch),
-            ));
+            cx.write(stored::INBOX_TIPS.put(self.source, &(walk.end, proof.epoch)));
         }
         self.fill(cx, just_stored);
         if self.walk.is_none()
@@ -362,20 +355,15 @@ impl Inbox {
             super::source_limit(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
         let (end, here) =
             (self.stored().min(self.cursor.count.saturating_add(credits_max)), cx.me().shard);
-        let (prefix, from) = (
-            stored::shard_key(self.source),
-            stored::shard_number_key(self.source, self.tip().count),
-        );
-        let mut rows = stored::rows(cx.reader, Column::Inbox, &prefix, &from);
+        let from = (self.source, self.tip().count);
+        let mut rows = stored::INBOX.scan(cx.reader).under(self.source).from(from).rows();
         while self.tip().count < end {
             let tip = self.tip();
             let recent = just_stored
                 .get(just_stored.partition_point(|parcel| parcel.after().count <= tip.count));
             let parcel =
                 recent.filter(|parcel| parcel.before().count <= tip.count).cloned().or_else(|| {
-                    let (_, row) =
-                        rows.find(|(key, _)| stored::number_of(key) >= Some(tip.count))?;
-                    Parcel::from_bytes(&row, row.len()).ok()
+                    rows.find_map(|((_, number), parcel)| (number >= tip.count).then_some(parcel))
                 });
             let Some(parcel) = parcel.filter(|parcel| parcel.before() == tip) else {
                 // The next parcel does not continue this chain, so the later headers belong to

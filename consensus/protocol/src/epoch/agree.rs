@@ -16,7 +16,6 @@ use crate::effect::Ignored;
 use crate::order::Order;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
-use crate::ports::Column;
 use crate::timeouts::Wait;
 use crate::{invariant, stored};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal};
@@ -118,7 +117,8 @@ impl Parts {
         }
         let has_proposed = self.epoch.proposals.contains_key(&view);
         let has_reported = self.epoch.reports.contains_key(&me);
-        let has_prepared = || stored::cut_vote(cx.reader, epoch, view, Phase::Prepare).is_some();
+        let has_prepared =
+            || stored::CUT_VOTES.get(cx.reader, (epoch, view, Phase::Prepare)).is_some();
         if has_proposed || !has_reported || has_prepared() {
             return;
         }
@@ -148,7 +148,7 @@ impl Parts {
         proposal.signature = cx.id.signer.sign(&proposal.digest());
         // Sync the proposal first, so that after a restart this replica resends the same proposal
         // and never gives its stamp to another value.
-        cx.write(stored::put(Column::Proposal, Vec::new(), &proposal));
+        cx.write(stored::PROPOSAL.put((), &proposal));
         cx.sync();
         cx.broadcast(Message::Proposal(Box::new(proposal.clone())));
         self.epoch.values.insert(proposal.value.digest(), proposal.value.clone());
@@ -357,7 +357,7 @@ impl Parts {
         invariant!(view == keeper.view(), "view {view} of epoch {epoch} is not the current one");
         invariant!(
             !keeper.has_cast(view, phase)
-                && stored::cut_vote(cx.reader, epoch, view, phase).is_none(),
+                && stored::CUT_VOTES.get(cx.reader, (epoch, view, phase)).is_none(),
             "view {view} of epoch {epoch} gets a second vote to {phase:?}"
         );
         invariant!(
@@ -374,8 +374,8 @@ impl Parts {
             signature: Signature([0; 64]),
         };
         vote.signature = cx.id.signer.sign(&vote.digest());
-        cx.write(stored::put(Column::CutVote, stored::phase_key(epoch, view, phase), &vote));
-        cx.write(stored::put(Column::Seen, vec![me.0], &vote));
+        cx.write(stored::CUT_VOTES.put((epoch, view, phase), &vote));
+        cx.write(stored::SEEN.put(me, &vote));
         cx.sync();
         cx.broadcast(Message::CutVote(Box::new(vote.clone())));
         self.count_cut_vote(cx, vote);
@@ -387,7 +387,7 @@ impl Parts {
             // the store has lost data.
             cx.ignore(Ignored::Own);
             let is_missing =
-                stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
+                stored::CUT_VOTES.get(cx.reader, (vote.epoch, vote.view, vote.phase)).is_none();
             if is_missing && !stored::was_deleted(cx.reader, vote.epoch) {
                 cx.lost_record("a cut vote");
             }
@@ -424,17 +424,14 @@ impl Parts {
         let prepared = self.epoch.keeper.prepare(certificate.clone());
         // Only the quorum of the highest view is stored, because our view changes must carry it.
         if prepared.is_highest {
-            cx.write(stored::put(
-                Column::Prepared,
-                stored::epoch_key(epoch),
-                &(content, &certificate),
-            ));
+            cx.write(stored::PREPARED.put_pair(epoch, content, &certificate));
             cx.sync();
         }
         if prepared.has_moved {
             self.epoch.begin_view(cx);
         }
-        let has_committed = || stored::cut_vote(cx.reader, epoch, view, Phase::Commit).is_some();
+        let has_committed =
+            || stored::CUT_VOTES.get(cx.reader, (epoch, view, Phase::Commit)).is_some();
         if prepared.may_commit && cx.is_voting() && !has_committed() {
             self.cast(cx, view, Phase::Commit, value);
         }

@@ -225,7 +225,7 @@ impl EpochState {
 impl Parts {
     pub(crate) fn on_hand_over(&mut self, cx: &mut Cx<'_>, from: NodeId, hand_over: HandOver) {
         let (me, shard, epoch) = (cx.me(), hand_over.header.shard, hand_over.header.epoch);
-        if stored::has_hand_over(cx.reader, shard, epoch) {
+        if stored::HAND_OVERS.has(cx.reader, (shard, epoch)) {
             cx.ignore(Ignored::Known);
             return;
         }
@@ -263,11 +263,11 @@ impl Parts {
         let (here, closing) = (cx.me().shard, self.epoch.decided);
         let mut hand_overs = stored::hand_overs(cx.reader, here);
         hand_overs.retain(|hand_over| hand_over.header.epoch <= closing);
-        let certified = stored::header(cx.reader, here, closing);
+        let certified = stored::HEADERS.get(cx.reader, (here, closing));
         match (hand_overs.last().filter(|last| last.header.epoch == closing), certified) {
             // The hand-over arrived first, and its signatures certify our closing header.
             (Some(HandOver { header, signatures, .. }), None) => {
-                let changes = stored::own_header(cx.reader, closing)?.changes;
+                let changes = stored::OWN_HEADERS.get(cx.reader, closing)?.changes;
                 let certified = CertifiedHeader {
                     header: header.clone(),
                     changes,

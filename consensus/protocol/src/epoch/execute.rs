@@ -13,7 +13,7 @@ use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::UnindexedCut;
 use crate::parts::Parts;
-use crate::ports::{Arrivals, Column, Joined, JoinedPayment, Known};
+use crate::ports::{Arrivals, Joined, JoinedPayment, Known};
 use crate::table::PREFETCH_MAX;
 use crate::{invariant, stored};
 use smt_types::credit::Credit;
@@ -89,7 +89,7 @@ impl Parts {
             let newest = (0..=self.epoch.decided.0)
                 .rev()
                 .take(OPEN_HEADERS_MAX.saturating_add(1))
-                .find_map(|epoch| stored::header(cx.reader, cx.me().shard, Epoch(epoch)));
+                .find_map(|epoch| stored::HEADERS.get(cx.reader, (cx.me().shard, Epoch(epoch))));
             if let Some(header) = newest {
                 cx.broadcast(Message::Header(Box::new(header)));
             }
@@ -171,12 +171,12 @@ impl Parts {
         let value = &decision.value;
         cx.effects.writes.append(&mut writes);
         let digest = value.digest();
-        cx.write(stored::put(Column::Cut, stored::epoch_key(value.epoch), &decision));
+        cx.write(stored::CUTS.put(value.epoch, &decision));
         // Store the peers' commit votes, so that a restarted peer can check its store against them
         // (`records_of`).
         let me = cx.me().replica;
         for vote in decision.commits.votes().filter(|vote| vote.replica != me) {
-            cx.write(stored::put(Column::Seen, vec![vote.replica.0], &vote));
+            cx.write(stored::SEEN.put(vote.replica, &vote));
         }
         let next = epoch.next_signer(cx.id, value.epoch);
         // A header normally lists only the channels that its cut has changed. A closing header

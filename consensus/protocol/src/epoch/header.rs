@@ -9,7 +9,7 @@ use super::{EpochState, OPEN_HEADERS_MAX, OpenHeader};
 use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Stage};
 use crate::parts::Parts;
-use crate::ports::Column;
+use crate::ports::{Column, Write};
 use crate::stored::{self, StoredHeader};
 use crate::timeouts::Wait;
 use smt_types::evidence::{Evidence, SignedHeader};
@@ -39,7 +39,7 @@ impl EpochState {
             changes: open.changes.clone(),
             signed: open.signed.clone(),
         };
-        cx.write(stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored));
+        cx.write(stored::OWN_HEADERS.put(epoch, &stored));
         // Sync the cut and its header as one record, so that a decided epoch is never decided again
         // after a crash.
         cx.sync();
@@ -100,7 +100,7 @@ impl EpochState {
 
     pub(crate) fn on_publish_timer(&mut self, cx: &mut Cx<'_>, epoch: Epoch) {
         if self.unpublished.remove(&epoch)
-            && let Some(header) = stored::header(cx.reader, cx.me().shard, epoch)
+            && let Some(header) = stored::HEADERS.get(cx.reader, (cx.me().shard, epoch))
         {
             cx.out(Effect::Publish(Box::new(header)));
         }
@@ -123,7 +123,7 @@ impl Parts {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
-        if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch) {
+        if let Some(header) = stored::HEADERS.get(cx.reader, (cx.me().shard, epoch)) {
             if header.header == signed.header {
                 cx.ignore(Ignored::Known);
                 // A peer that still sends signatures does not have the certified header yet, so
@@ -221,7 +221,7 @@ impl Parts {
     pub(super) fn header_is_certified(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let epoch = certified.header.epoch;
         let state = &mut self.epoch;
-        if let Some(known) = stored::header(cx.reader, cx.me().shard, epoch) {
+        if let Some(known) = stored::HEADERS.get(cx.reader, (cx.me().shard, epoch)) {
             state.open_headers.remove(&epoch);
             if known.header == certified.header {
                 cx.ignore(Ignored::Known);
@@ -233,7 +233,7 @@ impl Parts {
         // A crash may have lost the quorum's signatures for a header that is no longer in
         // `open_headers`. In that case, read our header from the store, so that the peer's
         // certified copy can replace the lost one.
-        let stored = || stored::own_header(cx.reader, epoch).map(OpenHeader::from);
+        let stored = || stored::OWN_HEADERS.get(cx.reader, epoch).map(OpenHeader::from);
         let Some(open) = state.open_headers.remove(&epoch).or_else(stored) else { return };
         if open.header != certified.header {
             state.open_headers.insert(epoch, open);
@@ -243,12 +243,11 @@ impl Parts {
         state.newest_certified = state.newest_certified.max(epoch);
         let still_open = &state.open_headers;
         state.header_signatures.retain(|other, _| *other > epoch || still_open.contains_key(other));
-        let key = stored::shard_number_key(cx.me().shard, epoch.0);
-        cx.write(stored::put(Column::Header, key, &certified));
+        cx.write(stored::put_header(&certified));
         // Delete the cut's undo record, because a restart of the network never undoes a certified
         // cut. If the header is very late, a newer cut has reused the record's key.
         if state.decided.0.saturating_sub(epoch.0) <= u8::MAX.into() {
-            cx.write(stored::delete(Column::Undo, stored::undo_key(epoch)));
+            cx.write(Write::delete(Column::Undo, vec![stored::undo_key(epoch)]));
         }
         let mut by_batch: BTreeMap<Digest, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for (id, (batch, index)) in open.joined {

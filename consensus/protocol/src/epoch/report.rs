@@ -14,7 +14,6 @@ use crate::effect::Ignored;
 use crate::order::log::LogReport;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
-use crate::ports::Column;
 use crate::{invariant, stored};
 use smt_types::batch::BatchPath;
 use smt_types::clock::MAX_DRIFT_US;
@@ -70,7 +69,7 @@ impl Parts {
         let Parts { certify, epoch, channels, order, .. } = self;
         let (number, view, me) = (epoch.current(), epoch.keeper.view(), cx.me().replica);
         epoch.reported_at.insert(me, cx.now);
-        if let Some(stored) = stored::report(cx.reader, number, view) {
+        if let Some(stored) = stored::REPORTS.get(cx.reader, (number, view)) {
             cx.broadcast(Message::Report(Box::new(stored.clone())));
             epoch.record_report(stored);
             epoch.limit_signing(cx);
@@ -136,7 +135,7 @@ impl Parts {
         );
         report.signature = cx.id.signer.sign(&report.digest());
         certify.freeze(&report);
-        cx.write(stored::put(Column::Report, stored::view_key(number, view), &report));
+        cx.write(stored::REPORTS.put((number, view), &report));
         cx.sync();
         cx.broadcast(Message::Report(Box::new(report.clone())));
         if !epoch.reports.contains_key(&me) {
@@ -168,7 +167,7 @@ impl Parts {
             // A peer has sent our own report back. If the store lacks the report and has not pruned
             // it, the store has lost data.
             cx.ignore(Ignored::Own);
-            let is_missing = stored::report(cx.reader, report.epoch, report.view).is_none();
+            let is_missing = stored::REPORTS.get(cx.reader, (report.epoch, report.view)).is_none();
             if is_missing && !stored::was_deleted(cx.reader, report.epoch) {
                 cx.lost_record("a report");
             }
@@ -185,7 +184,7 @@ impl Parts {
         if report.base != epoch.base {
             cx.ignore(Ignored::OtherBase);
             // Comparing our header with the peer's reveals who signed both.
-            if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch.decided) {
+            if let Some(header) = stored::HEADERS.get(cx.reader, (cx.me().shard, epoch.decided)) {
                 cx.send(from, Message::Header(Box::new(header)));
             }
             return;

@@ -15,7 +15,6 @@ use crate::certify::Certify;
 use crate::context::Cx;
 use crate::effect::{Event, Reject, Stage};
 use crate::planted::{Bug, planted};
-use crate::ports::Column;
 use crate::stored;
 use crate::table::Table;
 use smt_types::report::{MAX_CONTESTED, Report};
@@ -130,14 +129,11 @@ impl Certify {
             let Some(state) = self.batches.get_mut(&digest) else { continue };
             state.decided_at = state.decided_at.max(value.epoch);
             if let Some((payment, ..)) = state.item(index).filter(|_| count < VOID_IDS_MAX) {
-                cx.effects.writes.extend(stored::put_void(&id, slot, value.epoch));
+                cx.write(stored::VOIDS.put(id, &(*slot, value.epoch)));
+                cx.write(stored::VOIDED.put((value.epoch, id), &()));
                 if let Some(left) = room.checked_sub(borsh::object_length(payment).unwrap_or(0)) {
                     *room = left;
-                    cx.write(stored::put(
-                        Column::VoidPayment,
-                        stored::void_key(value.epoch, &id),
-                        payment,
-                    ));
+                    cx.write(stored::VOID_PAYMENTS.put((value.epoch, id), payment));
                 }
             }
             let payments = vec![(id, index)];

@@ -16,7 +16,6 @@ use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
-use crate::ports::Column;
 use crate::timeouts::Wait;
 use crate::{invariant, stored};
 use smt_types::cut::ViewChange;
@@ -89,8 +88,11 @@ impl EpochState {
         let report = self.reports.get(&me).map(|report| Message::Report(Box::new(report.clone())));
         let proposal = self.proposals.get(&view).filter(|proposal| proposal.replica == me);
         let proposal = proposal.map(|proposal| Message::Proposal(Box::new(proposal.clone())));
-        let votes =
-            stored::cut_votes(cx.reader, epoch).into_iter().filter(|vote| vote.view == view);
+        let votes = stored::CUT_VOTES
+            .scan(cx.reader)
+            .under(epoch)
+            .values()
+            .filter(|vote| vote.view == view);
         let votes = votes.map(|vote| Message::CutVote(Box::new(vote)));
         [change, report, proposal].into_iter().flatten().chain(votes).collect()
     }
@@ -164,7 +166,7 @@ impl Parts {
             signature: Signature([0; 64]),
         };
         change.signature = cx.id.signer.sign(&change.digest());
-        cx.write(stored::put(Column::ViewChange, stored::view_key(epoch, view), &change));
+        cx.write(stored::VIEW_CHANGES.put((epoch, view), &change));
         cx.sync();
         cx.broadcast(self.epoch.view_change_message(change.clone()));
         self.record_view_change(change);
@@ -184,8 +186,10 @@ impl Parts {
             // A peer has sent our own view change back. If the store lacks it and has not pruned
             // it, the store has lost data.
             cx.ignore(Ignored::Own);
-            let is_missing = !stored::view_changes(cx.reader, change.epoch)
-                .iter()
+            let is_missing = !stored::VIEW_CHANGES
+                .scan(cx.reader)
+                .under(change.epoch)
+                .values()
                 .any(|c| c.view == change.view);
             if is_missing && !stored::was_deleted(cx.reader, change.epoch) {
                 cx.lost_record("a view change");

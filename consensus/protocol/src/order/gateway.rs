@@ -77,7 +77,7 @@ impl Order {
             Some(state) if seq >= state.next && operation.is_timely(time_us) => state,
             // The operation cannot run now, but it may be a resubmission of one that has run.
             state => {
-                let Some((ordinal, outcome)) = stored::outcome(cx.reader, &id) else {
+                let Some((ordinal, outcome)) = stored::OUTCOMES.get(cx.reader, id) else {
                     return Err(refusal_reason(cx, operation, state, time_us));
                 };
                 return Ok(Err(Done { id, ordinal, outcome }));

@@ -6,7 +6,6 @@
 
 use super::Order;
 use crate::context::Cx;
-use crate::ports::Column;
 use crate::{invariant, stored};
 use smt_types::log::{EntryHeader, LogVote, MAX_ENTRY_ITEMS};
 
@@ -21,7 +20,7 @@ impl Order {
         let end = newest.map_or(cut.end.entry, |entry| entry.signed.header.digest());
         invariant!(header.before == end, "entry {position} does not extend the log");
         invariant!(position > cx.ledger.ran(), "another entry {position} has run already");
-        let is_first = stored::entry(cx.reader, position, term).is_none();
+        let is_first = stored::ENTRIES.get(cx.reader, (position, term)).is_none();
         invariant!(is_first, "entry {position} of term {term} is signed already");
     }
 
@@ -31,8 +30,7 @@ impl Order {
         let header = self.entries.get(&point.position).map(|entry| &entry.signed.header);
         let held = header.map(|header| (header.term, header.digest()));
         invariant!(held == Some((term, point.entry)), "entry {} is not held", point.position);
-        let key = stored::log_vote_key(point.position, term, phase);
-        let earlier: Option<LogVote> = stored::get(cx.reader, Column::LogVote, &key);
+        let earlier = stored::LOG_VOTES.get(cx.reader, (point.position, term, phase));
         invariant!(
             earlier.is_none_or(|own| own.point == point),
             "{vote:?} contradicts {earlier:?}"

@@ -19,7 +19,7 @@ use crate::effect::{Done, Ignored, Unordered};
 use crate::epoch::Wanted;
 use crate::executor::Results;
 use crate::pacing;
-use crate::ports::{Column, Executed, Ran};
+use crate::ports::{Executed, Ran};
 use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::cut::Phase;
@@ -236,11 +236,7 @@ impl Order {
         let mut vote = LogVote { committee, term, point, phase, replica, signature: UNSIGNED };
         self.assert_may_sign_vote(cx, &vote);
         vote.signature = cx.id.signer.sign(&vote.digest());
-        cx.write(stored::put(
-            Column::LogVote,
-            stored::log_vote_key(point.position, term, phase),
-            &vote,
-        ));
+        cx.write(stored::LOG_VOTES.put((point.position, term, phase), &vote));
         if phase == Phase::Commit {
             self.store_proof(cx);
         }
@@ -280,7 +276,7 @@ impl Order {
     /// it, because Byzantine replicas might not resend their prepares after we restart.
     pub(crate) fn store_proof(&self, cx: &mut Cx<'_>) {
         if let Some(fixed) = self.log.fixed() {
-            cx.write(stored::put(Column::LogVote, Vec::new(), fixed));
+            cx.write(stored::LOG_PROOF.put((), fixed));
         }
     }
 
@@ -454,7 +450,7 @@ impl Order {
         }
         if after.end != before.end {
             let row = (value.epoch, before.end.position.saturating_add(1), before.term);
-            cx.write(stored::put(Column::LogCut, after.end.position.to_be_bytes().to_vec(), &row));
+            cx.write(stored::LOG_CUTS.put(after.end.position, &row));
         }
         let mut open = self.entries.split_off(&after.end.position.saturating_add(1));
         if after.term == before.term {

@@ -6,16 +6,14 @@
 //! counted as they are written, with one count for each span of consecutive epochs.
 
 use super::RETAINED_MIN;
-use crate::ports::{Column, Reader, Write};
-use crate::stored;
-use smt_types::{Canonical, Epoch};
+use crate::ports::{Reader, Write};
+use crate::stored::{self, WRITTEN};
+use smt_types::Epoch;
 
 /// The maximum number of spans. Only whole spans are deleted, so up to one span more is deleted
 /// than the limit requires. With this many spans, that is less than 1 % of all bytes, unless a
 /// single epoch is larger.
 const SPANS_MAX: usize = 256;
-
-const WRITTEN: &[u8] = b"written";
 
 /// The limits that an operator sets on what is kept. Whichever is reached first applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -52,8 +50,7 @@ impl Written {
     /// size, is spread evenly over the kept epochs up to `decided`.
     #[must_use]
     pub fn restore(reader: &dyn Reader, decided: Epoch, bytes: u64) -> Written {
-        let stored =
-            reader.get(Column::Kept, WRITTEN).and_then(|row| Vec::from_bytes(&row, row.len()).ok());
+        let stored = WRITTEN.get(reader, ());
         let evenly = || {
             const SPANS: u64 = SPANS_MAX as u64;
             let epochs = decided.0.saturating_sub(stored::pruned(reader).0);
@@ -64,22 +61,10 @@ impl Written {
         Written { spans: stored.unwrap_or_else(evenly) }
     }
 
-    /// Returns whether a store has saved counts.
-    #[must_use]
-    pub fn is_stored(reader: &dyn Reader) -> bool {
-        reader.get(Column::Kept, WRITTEN).is_some()
-    }
-
     /// Returns the write that saves the counts.
     #[must_use]
     pub fn write(&self) -> Write {
-        stored::put(Column::Kept, WRITTEN.to_vec(), &self.spans)
-    }
-
-    /// Returns the write that deletes the saved counts, for a replica that stops counting.
-    #[must_use]
-    pub fn delete() -> Write {
-        stored::delete(Column::Kept, WRITTEN.to_vec())
+        WRITTEN.put((), &self.spans)
     }
 
     /// Appends a span that ends with epoch `decided` and in which `bytes` bytes were written. If

@@ -3,76 +3,49 @@
 //! A state that this replica has [fetched](crate::adopt) from peers leaves a *gap*: the epochs that
 //! this store has skipped.
 
-use super::{decision, epoch_key, get, put, rows};
-use crate::ports::{Column, Reader, Write};
-use smt_types::{Canonical, Epoch};
+use super::columns::{CUTS, FETCHED_POSITION, GAPS, HISTORIES_SINCE, PRUNED, THINNED};
+use crate::ports::Reader;
+use smt_types::Epoch;
+use smt_types::cut::Decision;
 
-const PRUNED: &[u8] = b"pruned";
-
-const THINNED: &[u8] = b"thinned";
-
-const GAP: &[u8] = b"gap";
-
-const FETCHED: &[u8] = b"fetched";
-
-const HISTORIES: &[u8] = b"histories";
+/// Returns the decision of a cut. It is `None` for a pruned epoch even if the row still exists,
+/// because the cut's batches may be gone.
+#[must_use]
+pub fn decision(reader: &dyn Reader, epoch: Epoch) -> Option<Decision> {
+    if epoch < pruned(reader) { None } else { CUTS.get(reader, epoch) }
+}
 
 /// Returns the epoch since which account histories are complete. Some earlier cuts were indexed
 /// without account histories, so earlier rows can be missing.
 #[must_use]
 pub fn histories_since(reader: &dyn Reader) -> Epoch {
-    get(reader, Column::Kept, HISTORIES).unwrap_or_default()
-}
-
-pub(crate) fn put_without_histories(epoch: Epoch) -> Write {
-    put(Column::Kept, HISTORIES.to_vec(), &Epoch(epoch.0.saturating_add(1)))
+    HISTORIES_SINCE.get(reader, ()).unwrap_or_default()
 }
 
 /// Returns the first epoch that is not deleted. Any record of earlier ones may be missing.
 #[must_use]
 pub fn pruned(reader: &dyn Reader) -> Epoch {
-    get(reader, Column::Kept, PRUNED).unwrap_or_default()
+    PRUNED.get(reader, ()).unwrap_or_default()
 }
 
 /// Returns the first epoch that is kept in full. Earlier epochs have at most their payments,
 /// batches and cuts, but no votes, reports or headers.
 #[must_use]
 pub fn thinned(reader: &dyn Reader) -> Epoch {
-    let thinned: Epoch = get(reader, Column::Kept, THINNED).unwrap_or_default();
-    thinned.max(pruned(reader))
-}
-
-pub(crate) fn put_thinned(epoch: Epoch) -> Write {
-    put(Column::Kept, THINNED.to_vec(), &epoch)
-}
-
-pub(crate) fn put_pruned(epoch: Epoch) -> Write {
-    put(Column::Kept, PRUNED.to_vec(), &epoch)
+    THINNED.get(reader, ()).unwrap_or_default().max(pruned(reader))
 }
 
 /// Returns the gaps in this store, each as the epoch of the last cut before it and the epoch of the
 /// fetched state.
 pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
-    let gap = |(key, value): (Vec<u8>, Vec<u8>)| {
-        let fetched = Epoch(u64::from_be_bytes(*key.last_chunk::<8>()?));
-        Some((Epoch::from_bytes(&value, 8).ok()?, fetched))
-    };
-    rows(reader, Column::Kept, GAP, GAP).filter_map(gap)
+    GAPS.scan(reader).rows().map(|(fetched, before)| (before, fetched))
 }
 
 /// Returns the log's last position in the newest fetched state, or 0 if there is none. Up to that
 /// position, the stored entries may have gaps.
 #[must_use]
 pub fn fetched_position(reader: &dyn Reader) -> u64 {
-    get(reader, Column::Kept, FETCHED).unwrap_or_default()
-}
-
-pub(crate) fn put_fetched_position(position: u64) -> Write {
-    put(Column::Kept, FETCHED.to_vec(), &position)
-}
-
-pub(crate) fn put_gap(before: Epoch, fetched: Epoch) -> Write {
-    put(Column::Kept, [GAP, &epoch_key(fetched)].concat(), &before)
+    FETCHED_POSITION.get(reader, ()).unwrap_or_default()
 }
 
 /// Returns the epoch since which this store has all payments. Earlier epochs have been pruned or
@@ -100,7 +73,7 @@ pub(crate) fn outcomes_since_us(reader: &dyn Reader) -> Option<u64> {
 /// batches.
 #[must_use]
 pub fn is_fetched(reader: &dyn Reader, epoch: Epoch) -> bool {
-    gaps(reader).any(|(_, fetched)| fetched == epoch)
+    GAPS.has(reader, epoch)
 }
 
 /// Returns whether pruning explains why one of our records for the cut of `epoch` is missing. If it

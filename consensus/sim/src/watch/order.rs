@@ -7,6 +7,7 @@ use crate::hold;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
 use smt_consensus::ports::{Column, Write};
+use smt_consensus::stored::Key as _;
 use smt_consensus::{Replica, stored};
 use smt_ledger::ShardLedger;
 use smt_types::cut::Proposal;
@@ -107,12 +108,12 @@ impl Watch {
                     }
                 }
                 Column::Cut => {
-                    let stays = |epoch: Epoch| write.key < stored::epoch_key(epoch);
+                    let stays = |epoch: Epoch| write.key < epoch.to_key();
                     self.ordered
                         .suspecting
                         .retain(|(other, _), epoch| *other != node || stays(*epoch));
                 }
-                Column::LogVote if !write.key.is_empty() => {
+                Column::LogVote => {
                     let suspects =
                         suspects(LogVote::from_bytes(value, usize::MAX).unwrap().committee);
                     hold!(
@@ -137,16 +138,15 @@ impl Watch {
         Ok(())
     }
 
+    pub(super) fn outputs(&mut self, node: NodeId, id: &[u8], value: &[u8]) -> Check {
+        let at = (node.shard, self.ordered.ordinals[id]);
+        let outputs = Outputs::from_bytes(value, usize::MAX).unwrap();
+        self.model.objects.ran(at, self.ordered.ran[&at].1.is_ok(), outputs)
+    }
+
     /// An operation has run, and that is durable.
     pub(super) fn outcome(&mut self, node: NodeId, id: &[u8], value: &[u8]) -> Check {
-        // Outputs follow their outcome, under a longer key.
-        if let (id, [1]) = id.split_at(32) {
-            let at = (node.shard, self.ordered.ordinals[id]);
-            let outputs = Outputs::from_bytes(value, usize::MAX).unwrap();
-            return self.model.objects.ran(at, self.ordered.ran[&at].1.is_ok(), outputs);
-        }
-        // The only other longer key is that of the row by which a finding looks a call up.
-        let Ok(operation) = id.try_into() else { return Ok(()) };
+        let operation = id.try_into().unwrap();
         self.ids.runs(node, OperationId(Digest(operation)))?;
         let Ok((ordinal, outcome)) = <(u64, Outcome)>::from_bytes(value, usize::MAX) else {
             return Err((NAME, format!("{node} stores a damaged outcome")));

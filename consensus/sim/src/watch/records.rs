@@ -8,6 +8,7 @@ use crate::hold;
 use crate::store::Store;
 use crate::watch::Check;
 use smt_consensus::ports::Column;
+use smt_consensus::stored::Key as _;
 use smt_consensus::stored::{self, StoredHeader};
 use smt_types::cut::Phase;
 use smt_types::log::LogVote;
@@ -61,7 +62,7 @@ impl Records {
 
     fn log_vote(&mut self, from: NodeId, vote: &LogVote, store: &Store) -> Check {
         let (term, position, phase) = (vote.term, vote.point.position, vote.phase);
-        let held = store.durable(Column::LogVote, &stored::log_vote_key(position, term, phase))
+        let held = store.durable(Column::LogVote, &(position, term, phase).to_key())
             == Some(&vote.to_bytes());
         hold!(
             NAME,
@@ -101,8 +102,7 @@ impl Records {
                 own.map_or(Ok(()), |vote| self.vote(from, &vote, store))
             }
             Message::Applied(applied) if applied.replica == me => {
-                let stored =
-                    store.durable(Column::Applied, &stored::applied_key(&applied.header, me));
+                let stored = store.durable(Column::Applied, &(applied.header, me).to_key());
                 let stored = stored.and_then(|bytes| Applied::from_bytes(bytes, usize::MAX).ok());
                 let held = stored.is_some_and(|record| applied.bits.is_subset(&record.bits));
                 hold!(
@@ -118,8 +118,7 @@ impl Records {
                 )
             }
             Message::Report(report) if report.replica == me => {
-                let held = store
-                    .durable(Column::Report, &stored::view_key(report.epoch, report.view))
+                let held = store.durable(Column::Report, &(report.epoch, report.view).to_key())
                     == Some(&report.to_bytes());
                 hold!(
                     NAME,
@@ -133,7 +132,7 @@ impl Records {
                 self.once(from, Slot::Report(report.epoch, report.view), report.digest())
             }
             Message::CutVote(vote) if vote.replica == me => {
-                let key = stored::phase_key(vote.epoch, vote.view, vote.phase);
+                let key = (vote.epoch, vote.view, vote.phase).to_key();
                 let held = store.durable(Column::CutVote, &key) == Some(&vote.to_bytes());
                 hold!(
                     NAME,
@@ -145,8 +144,7 @@ impl Records {
                 self.once(from, Slot::CutVote(vote.epoch, vote.view, vote.phase), vote.digest())
             }
             Message::ViewChange(change, _) if change.replica == me => {
-                let held = store
-                    .durable(Column::ViewChange, &stored::view_key(change.epoch, change.view))
+                let held = store.durable(Column::ViewChange, &(change.epoch, change.view).to_key())
                     == Some(&change.to_bytes());
                 hold!(
                     NAME,
@@ -159,7 +157,7 @@ impl Records {
             }
             Message::HeaderSignature(signed) if signed.signature.replica == me => {
                 let epoch = signed.header.epoch;
-                let stored = store.durable(Column::OwnHeader, &stored::epoch_key(epoch));
+                let stored = store.durable(Column::OwnHeader, &epoch.to_key());
                 let stored = stored
                     .and_then(|bytes| StoredHeader::from_bytes(bytes, usize::MAX).ok())
                     .and_then(|s| s.signed);
@@ -176,8 +174,7 @@ impl Records {
             Message::LogVote(vote) if vote.replica == me => self.log_vote(from, vote, store),
             Message::Entry(entry, vote) if entry.signed.header.sequencer == me => {
                 let header = &entry.signed.header;
-                let held =
-                    store.durable(Column::Entry, &stored::log_key(header.position, header.term));
+                let held = store.durable(Column::Entry, &(header.position, header.term).to_key());
                 let held = held == Some(&entry.to_bytes());
                 hold!(
                     NAME,

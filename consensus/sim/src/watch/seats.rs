@@ -231,7 +231,7 @@ impl Watch {
                     return Ok(());
                 };
                 let is_old =
-                    stored::batch(store, &vote.header).is_some_and(|(_, own)| own.is_some());
+                    stored::BATCHES.get(store, vote.header).is_some_and(|(_, own)| own.is_some());
                 hold!(
                     NAMES,
                     is_old,
@@ -253,7 +253,7 @@ impl Watch {
                     && has_closed(&applied.committee)
                     && !is_over(&self.seats.ends[&applied.committee])
                 {
-                    let before = stored::applied_by(store, &applied.header, applied.replica);
+                    let before = stored::APPLIED.get(store, (applied.header, applied.replica));
                     let new = before
                         .map_or(applied.bits.clone(), |before| applied.bits.without(&before.bits));
                     let batch = self.batches.get(&applied.header);

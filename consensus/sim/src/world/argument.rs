@@ -39,9 +39,13 @@ impl World {
         };
         let has_moved_on = replica.decided() >= epoch
             || replica.has_decision()
-            || stored::view_changes(store, epoch).iter().any(|change| change.view > view);
+            || stored::VIEW_CHANGES
+                .scan(store)
+                .under(epoch)
+                .values()
+                .any(|change| change.view > view);
         let is_due = self.is_honest(host) && replica.is_voting() && !has_moved_on;
-        let has_voted = stored::cut_vote(store, epoch, view, Phase::Prepare).is_some();
+        let has_voted = stored::CUT_VOTES.get(store, (epoch, view, Phase::Prepare)).is_some();
         hold!(
             PREPARED,
             has_voted || !is_due,
@@ -111,7 +115,7 @@ impl World {
         };
         let id = call.request.operation.id();
         let waits = self.now < call.since + KEPT_US
-            && stored::outcome(&self.nodes[node].store, &id).is_none();
+            && stored::OUTCOMES.get(&self.nodes[node].store, id).is_none();
         // A confirmation has the time as its seq.
         let is_younger = first.operation.object == Address::default()
             && first.operation.seq.0 + self.faults.skew >= call.since + IMPATIENCE_US;

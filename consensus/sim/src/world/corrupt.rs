@@ -147,9 +147,8 @@ impl World {
     pub(super) fn revive_liars(&mut self) {
         for node in self.machines(|node| node.is_liar && node.store.len(Column::Retired) > 0) {
             let store = &mut self.nodes[node].store;
-            let rows = stored::rows(store, Column::Retired, &[], &[]);
-            let writes: Vec<_> =
-                rows.map(|(key, _)| stored::delete(Column::Retired, key)).collect();
+            let rows = stored::RETIRED.scan(store).rows();
+            let writes: Vec<_> = rows.map(|(key, _)| stored::RETIRED.delete(key)).collect();
             store.write(&writes);
             store.sync();
             self.stop(node, 1_000);

@@ -45,7 +45,7 @@ impl World {
             && self.is_honest(source)
             && source.waiting.is_empty()
             && !replica.ledger().is_executing()
-            && stored::header(&source.store, shard, replica.decided()).is_some()
+            && stored::HEADERS.get(&source.store, (shard, replica.decided())).is_some()
             && !self.blocked.keys().any(is_cut_off)
     }
 

@@ -29,7 +29,7 @@ impl World {
         let first_create = publish.len() as u64;
         for (seq, call) in (0..).zip([publish, vec![trader::create(&module); OBJECTS]].concat()) {
             let signed = callers::sign(key, registry_of(shard), seq, call);
-            match stored::outcome(&self.nodes[node].store, &signed.operation.id()) {
+            match stored::OUTCOMES.get(&self.nodes[node].store, signed.operation.id()) {
                 None => open.push(signed),
                 Some((_, answer)) if seq >= first_create => {
                     let object = Address(*answer.unwrap().last_chunk().unwrap());

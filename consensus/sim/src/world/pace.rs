@@ -137,8 +137,9 @@ impl World {
             return Ok(());
         };
         let has_proof = |at: &Node| {
-            let proof =
-                stored::log_proof(&at.store).map(|proof| (proof.term, proof.point.position));
+            let proof = stored::LOG_PROOF
+                .get(&at.store, ())
+                .map(|proof| (proof.term, proof.point.position));
             !self.watch.liars.contains(&at.id)
                 && at.id.shard == host.id.shard
                 && proof >= Some((before.term, end.position))

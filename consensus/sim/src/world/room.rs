@@ -3,7 +3,6 @@
 
 use super::*;
 use smt_consensus::{Column, RESERVE, Reader as _, stored};
-use smt_types::Bitmap;
 use smt_types::batch::{MAX_BATCH_PATH, MAX_BATCH_PAYMENTS};
 use smt_types::report::MAX_CONTESTED;
 
@@ -105,7 +104,8 @@ impl World {
                 Column::VoidPayment => void += bytes,
                 Column::Batch => batches += bytes.saturating_sub(BATCH_BYTES),
                 // Invariant 26 holds the log to its budget.
-                Column::Entry | Column::LogVote | Column::Outcome => {}
+                Column::Entry | Column::LogVote | Column::LogProof => {}
+                Column::Outcome | Column::Outputs | Column::FirstAttempt | Column::Caused => {}
                 Column::Object | Column::ObjectLog => {}
                 _ => rest += bytes,
             }
@@ -131,9 +131,8 @@ impl World {
 /// The most batches that one gateway has in a replica's window.
 fn largest_share(store: &Store) -> usize {
     let mut shares: BTreeMap<ReplicaIndex, usize> = BTreeMap::new();
-    let live = stored::rows(store, Column::Live, &[], &[]);
-    for (key, _) in live.filter(|(_, taken)| *taken == None::<Bitmap>.to_bytes()) {
-        let (batch, _) = stored::batch(store, &Digest(key.try_into().unwrap())).unwrap();
+    for (digest, _) in stored::LIVE.scan(store).rows().filter(|(_, taken)| taken.is_none()) {
+        let (batch, _) = stored::BATCHES.get(store, digest).unwrap();
         *shares.entry(batch.header.gateway).or_default() += 1;
     }
     shares.into_values().max().unwrap_or(0)

@@ -190,7 +190,8 @@ impl World {
                 continue;
             };
             let mut epochs = (1..=replica.decided().0).rev().map(Epoch);
-            let certified = epochs.find(|epoch| stored::header(store, id.shard, *epoch).is_some());
+            let certified =
+                epochs.find(|epoch| stored::HEADERS.get(store, (id.shard, *epoch)).is_some());
             for (name, epoch) in
                 [(CUTS, replica.decided()), (HEADERS, certified.unwrap_or_default())]
             {
@@ -256,7 +257,7 @@ impl World {
     fn probe_calls(&mut self) -> Result<Option<Wait>, Broken> {
         let shard = self.shape.shards[0];
         let open = self.siege.call.take().filter(|Probe { request, gateway, .. }| {
-            stored::outcome(&self.nodes[*gateway].store, &request.operation.id()).is_none()
+            stored::OUTCOMES.get(&self.nodes[*gateway].store, request.operation.id()).is_none()
         });
         let probe = if let Some(probe) = open {
             self.rerouted(probe)

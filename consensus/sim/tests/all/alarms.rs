@@ -3,7 +3,7 @@
 
 use crate::restart::{account, execute, exports, newest};
 use smt_consensus::replica::Voting;
-use smt_consensus::{Column, Event, Ledger as _, Stage, follow, stored};
+use smt_consensus::{Event, Ledger as _, Stage, follow, stored};
 use smt_restart::{Choices, RestartError};
 use smt_sim::forge;
 use smt_sim::keys::StandIn;
@@ -185,8 +185,8 @@ fn play(seed: u64, replicas: usize) -> Vec<Trick> {
     let partners = [SOURCE, VICTIM].map(|shard| scene.place(shard, scene.honest));
     if tricks.contains(&Trick::Pruning) {
         let store = &mut scene.lab.places[partners[0]].store;
-        let rows = stored::rows(store, Column::Outbox, &[], &[]);
-        store.write(&rows.map(|(key, _)| stored::delete(Column::Outbox, key)).collect::<Vec<_>>());
+        let rows = stored::OUTBOX.scan(store).rows();
+        store.write(&rows.map(|(key, _)| stored::OUTBOX.delete(key)).collect::<Vec<_>>());
     }
     for node in partners.into_iter().filter(|_| tricks.contains(&Trick::Restarts)) {
         scene.live(SECOND + random.below(12 * SECOND));

@@ -116,7 +116,7 @@ fn two_that_vote_twice_withhold_no_certificate() {
     lab.hand(8, 0, Message::Certificate(Box::new(certificate_of(&batch, 7..9, false))));
     lab.hand(2, 0, Message::Certificate(Box::new(certificate_of(&batch, 2..9, true))));
     assert_eq!(lab.balance(0, &payer.address), 395);
-    let stored = stored::certificate(&lab.places[0].store, &batch.header.digest());
+    let stored = stored::CERTIFICATES.get(&lab.places[0].store, batch.header.digest());
     assert!(stored.iter().any(|certificate| certificate.certified(1, 7).ones() == 1));
     lab.restart(0);
     assert_eq!(lab.balance(0, &payer.address), 395);
@@ -138,7 +138,7 @@ fn an_applied_record_only_grows() {
             Epoch(1),
         );
         lab.hand(1, 2, Message::Applied(Box::new(applied)));
-        let stored = stored::applied_by(&lab.places[2].store, &digest, ReplicaIndex(1)).unwrap();
+        let stored = stored::APPLIED.get(&lab.places[2].store, (digest, ReplicaIndex(1))).unwrap();
         stored.bits.iter().collect::<Vec<_>>()
     };
     assert_eq!(tell(&[0]), [0]);

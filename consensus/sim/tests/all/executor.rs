@@ -88,7 +88,8 @@ fn a_slow_member_holds_few_entries_beyond_the_next_cut_and_catches_up() {
     (0..300).for_each(|seq| call(&mut lab, 1, seq));
     let first_cut =
         stored::decision(&lab.places[0].store, Epoch(1)).unwrap().value.log.end.position;
-    let holds = |position| stored::entry(&lab.places[2].store, position, Epoch(0)).is_some();
+    let holds =
+        |position| stored::ENTRIES.get(&lab.places[2].store, (position, Epoch(0))).is_some();
     assert_eq!(
         (ran(&lab, 0), (1..=300).filter(|position| holds(*position)).count() as u64),
         (300, first_cut)

@@ -12,7 +12,7 @@ fn start_empty(lab: &mut Lab, node: usize) {
     lab.stop(node);
     lab.format(node);
     let row =
-        stored::put_held_since(&keys::replica_keys(lab.places[node].machine.keys).ed25519, lab.now);
+        stored::HELD_SINCE.put(keys::replica_keys(lab.places[node].machine.keys).ed25519, &lab.now);
     lab.places[node].store.write(&[row]);
     lab.places[node].store.sync();
     lab.start(node);

@@ -277,7 +277,7 @@ fn a_sequencer_that_lists_unpaid_operations_spends_only_the_rate() {
     let mut net = Net::new(3, 2_000, 0);
     let (before, seat) = (net.live().gas(&net.club).balance, net.lab().places[0].id);
     let position = net.live().ran();
-    let mut entry = stored::entry(&net.lab().places[1].store, position, Epoch(0)).unwrap();
+    let mut entry = stored::ENTRIES.get(&net.lab().places[1].store, (position, Epoch(0))).unwrap();
     net.lab().stop(0);
     net.trial.watch().liars.insert(seat);
     let mut listed = Vec::new();

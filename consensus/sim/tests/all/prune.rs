@@ -3,6 +3,7 @@
 use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
+use smt_consensus::stored::Key as _;
 use smt_consensus::{Ledger as _, index, stored};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
@@ -91,25 +92,30 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     }
     // The gateway's newest batch, with all that belongs to it.
     let newest = stored::newest_number(store, smt_types::Epoch(0), ReplicaIndex(0)).unwrap();
-    let newest = stored::number(store, smt_types::Epoch(0), ReplicaIndex(0), newest).unwrap();
-    assert!(before.len(Column::Batch) > 1 && stored::batch(store, &newest).is_some());
-    for (column, rows) in
-        [(Column::Batch, 1), (Column::Certificate, 1), (Column::Forgotten, 2), (Column::Applied, 3)]
-    {
+    let newest =
+        stored::NUMBERS.get(store, (smt_types::Epoch(0), ReplicaIndex(0), newest)).unwrap();
+    assert!(before.len(Column::Batch) > 1 && stored::BATCHES.get(store, newest).is_some());
+    for (column, rows) in [
+        (Column::Batch, 1),
+        (Column::Certificate, 1),
+        (Column::Forgotten, 1),
+        (Column::LastForgotten, 1),
+        (Column::Applied, 3),
+    ] {
         assert_eq!(store.len(column), rows, "{column:?}");
     }
-    assert_eq!(store.len(Column::Number), 2, "its number, and the watermark");
+    assert_eq!([Column::Number, Column::Watermark].map(|column| store.len(column)), [1, 1]);
     for column in [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared] {
-        let old = store.rows().filter(|(of, key, _)| {
-            *of == column && *key < stored::epoch_key(horizon.epoch).as_slice()
-        });
+        let old = store
+            .rows()
+            .filter(|(of, key, _)| *of == column && *key < horizon.epoch.to_key().as_slice());
         assert_eq!(old.count(), 0, "{column:?}");
         assert!(store.len(column) > 0, "{column:?}");
     }
     // Headers that show credits stay: their shards may ask for them again.
-    let headers = store.rows().filter(|(column, key, _)| {
-        *column == Column::Header && key[..5] == stored::shard_key(shard)
-    });
+    let headers = store
+        .rows()
+        .filter(|(column, key, _)| *column == Column::Header && key[..5] == shard.to_key());
     let old: Vec<u64> = headers
         .map(|(_, key, _)| u64::from_be_bytes(key[5..].try_into().unwrap()))
         .filter(|epoch| *epoch < horizon.headers[&shard].0)
@@ -149,7 +155,7 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     for column in
         [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared, Column::CutVote]
     {
-        let end = stored::epoch_key(horizon.whole);
+        let end = horizon.whole.to_key();
         let left = store.rows().filter(|(of, key, _)| *of == column && **key < end[..]).count();
         // Payments were made, or credited, in the first epochs alone.
         let wanted = if column == Column::Cut { store.len(Column::Indexed) } else { 0 };
@@ -157,7 +163,7 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     }
 
     // Its own records of long ago are not missed, and it goes on from what is left.
-    let report = stored::report(&before, Epoch(2), View(0)).unwrap();
+    let report = stored::REPORTS.get(&before, (Epoch(2), View(0))).unwrap();
     lab.hand(1, 0, Message::Report(Box::new(report)));
     lab.restart(0);
     lab.live(3_000_000, |_| true);
@@ -189,11 +195,12 @@ fn what_was_deleted_is_not_taken_for_lost() {
     prune(&mut lab.places[0].store, &horizon, usize::MAX);
 
     // A peer that is far behind returns, and repeats, what this replica has signed long ago.
-    let first = stored::number(&old, smt_types::Epoch(0), me, smt_types::BatchNumber(0)).unwrap();
-    let (batch, vote) = stored::batch(&old, &first).unwrap();
-    let applied = stored::applied_by(&old, &first, me).unwrap();
-    let report = stored::report(&old, Epoch(2), View(0)).unwrap();
-    let cut_vote = stored::cut_vote(&old, Epoch(2), View(0), Phase::Prepare).unwrap();
+    let first =
+        stored::NUMBERS.get(&old, (smt_types::Epoch(0), me, smt_types::BatchNumber(0))).unwrap();
+    let (batch, vote) = stored::BATCHES.get(&old, first).unwrap();
+    let applied = stored::APPLIED.get(&old, (first, me)).unwrap();
+    let report = stored::REPORTS.get(&old, (Epoch(2), View(0))).unwrap();
+    let cut_vote = stored::CUT_VOTES.get(&old, (Epoch(2), View(0), Phase::Prepare)).unwrap();
     let records = Records {
         votes: Bounded::truncated(vec![vote.clone().unwrap()]),
         applied: Some(applied.clone()),
@@ -207,7 +214,7 @@ fn what_was_deleted_is_not_taken_for_lost() {
         log_vote: None,
         entry: None,
     };
-    let certificate = stored::certificate(&old, &first).unwrap();
+    let certificate = stored::CERTIFICATES.get(&old, first).unwrap();
     let repeated = [
         Message::Records(Box::new(records)),
         Message::Applied(Box::new(applied)),
@@ -266,10 +273,10 @@ fn a_deleted_number_gets_no_second_vote() {
     let horizon = horizon(&lab, 1);
     let (since, gateway) = (Epoch(0), ReplicaIndex(0));
     let store = &mut lab.places[1].store;
-    let first = stored::number(store, since, gateway, BatchNumber(0)).unwrap();
-    let (batch, _) = stored::batch(store, &first).unwrap();
+    let first = stored::NUMBERS.get(store, (since, gateway, BatchNumber(0))).unwrap();
+    let (batch, _) = stored::BATCHES.get(store, first).unwrap();
     prune(store, &horizon, usize::MAX);
-    assert_eq!(stored::number(store, since, gateway, BatchNumber(0)), None);
+    assert_eq!(stored::NUMBERS.get(store, (since, gateway, BatchNumber(0))), None);
     store.sync();
     lab.restart(1);
     lab.live(1_000_000, |_| true);
@@ -279,7 +286,7 @@ fn a_deleted_number_gets_no_second_vote() {
         let digest = batch.header.digest();
         lab.hand(0, 1, Message::Batch(Box::new(batch), None));
         assert!(!lab.mail.iter().any(|mail| matches!(mail.message, Message::Vote(..))));
-        assert!(!stored::has_batch(&lab.places[1].store, &digest));
+        assert!(!stored::BATCHES.has(&lab.places[1].store, digest));
     }
 }
 

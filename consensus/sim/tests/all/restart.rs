@@ -418,7 +418,7 @@ fn four_liars_of_nine_can_neither_prove_a_state_nor_hide_a_payment() {
             let mut export = Export::read(&place.store, &lab.shape.network, place.id, 0).unwrap();
             let header = export.header().clone();
             let sign = |by: &smt_sim::lab::Node| {
-                let own = smt_consensus::stored::own_header(&by.store, header.epoch);
+                let own = smt_consensus::stored::OWN_HEADERS.get(&by.store, header.epoch);
                 own.unwrap().signed.unwrap().signature
             };
             export.state.opening.certified.signatures =

@@ -253,7 +253,7 @@ fn a_restart_before_indexing_tells_relayed_credits_from_own_ones() {
     });
     assert_eq!(history.collect::<Vec<_>>(), own);
     let (_, recorded) =
-        index::contents(restarted, stored::credited(restarted, &own[0]).unwrap()).unwrap();
+        index::contents(restarted, stored::CREDITED.get(restarted, own[0]).unwrap()).unwrap();
     assert!(recorded.iter().map(|credit| credit.payment).eq(own));
     trial.settle(0).unwrap();
 }

@@ -62,7 +62,7 @@ fn different_vote_sets_certify_different_payments() {
     lab.hand(0, 2, Message::Certificate(Box::new(certificate(&votes[..2]))));
     assert_eq!(lab.stages(2, Stage::Certified), [p0.payment.id(), p1.payment.id()]);
     let digest = batch.header.digest();
-    let applied = stored::applied_by(&lab.places[2].store, &digest, ReplicaIndex(2)).unwrap();
+    let applied = stored::APPLIED.get(&lab.places[2].store, (digest, ReplicaIndex(2))).unwrap();
     assert_eq!(applied.bits.ones(), 2);
 }
 

@@ -136,7 +136,10 @@ fn a_removed_replica_that_starts_before_the_closing_cut_counts_its_vote_once() {
     let (batch, _, _) = trial.lab.replica(2).joined(store, &payment.payment.id()).unwrap();
     let committee = &trial.lab.shape.network.committees[0];
     assert!(
-        stored::certificate(store, &batch).iter().all(|votes| votes.is_well_formed(committee, 1))
+        stored::CERTIFICATES
+            .get(store, batch)
+            .iter()
+            .all(|votes| votes.is_well_formed(committee, 1))
     );
 }
 
@@ -262,7 +265,7 @@ fn a_thief_and_one_other_of_three_cannot_close() {
     trial.watch().liars.insert(seat);
     // Replica 0 proposes, and then hears only the thief.
     trial.lab.live(50_000, |mail| matches!(mail.message, Message::Report(_)));
-    let value = stored::proposal(&trial.lab.places[0].store).unwrap().value;
+    let value = stored::PROPOSAL.get(&trial.lab.places[0].store, ()).unwrap().value;
     let committee = trial.lab.replica(0).committee().digest();
     for phase in [Phase::Prepare, Phase::Commit] {
         trial.lab.hand(2, 0, Message::CutVote(Box::new(cut_vote(committee, &value, phase, 2))));
@@ -270,7 +273,7 @@ fn a_thief_and_one_other_of_three_cannot_close() {
     assert_eq!((value.epoch, trial.lab.replica(0).decided()), (Epoch(2), Epoch(1)));
     // Nor does his signature complete the header.
     trial.lab.live(50_000, |mail| is_for(2, mail));
-    let header = stored::own_header(&trial.lab.places[0].store, Epoch(2)).unwrap().header;
+    let header = stored::OWN_HEADERS.get(&trial.lab.places[0].store, Epoch(2)).unwrap().header;
     let signature = header.sign(ReplicaIndex(2), &StandIn::new(2));
     trial.lab.hand(2, 0, Message::HeaderSignature(Box::new(SignedHeader { header, signature })));
     trial.lab.pass(10_000);
@@ -315,7 +318,7 @@ fn a_quorum_of_old_keys_decides_nothing_after_the_closing_cut() {
         if has_changed {
             // Nor do they stop the shard with a second header, or take it back with another
             // hand-over.
-            let own = stored::own_header(&lab.places[0].store, Epoch(2)).unwrap();
+            let own = stored::OWN_HEADERS.get(&lab.places[0].store, Epoch(2)).unwrap();
             for epoch in [1, 2, 3].map(Epoch) {
                 let header =
                     SnapshotHeader { epoch, state: Digest([0xee; 32]), ..own.header.clone() };
@@ -346,7 +349,7 @@ fn a_quorum_of_old_keys_pays_no_credits() {
         trial.settle(1).unwrap();
         let lab = &mut trial.lab;
         let honest = stored::credit(&lab.places[replicas].store, payer.shard, 0).unwrap();
-        let closing = stored::header(&lab.places[0].store, payer.shard, Epoch(2)).unwrap();
+        let closing = stored::HEADERS.get(&lab.places[0].store, (payer.shard, Epoch(2))).unwrap();
         let mut link = *closing.changes.0.iter().find(|link| link.peer == payee.shard).unwrap();
         let credit = Credit { payment: pay(&payer, 1, payee.address, 5).payment.id(), ..honest };
         let parcel = Parcel::new(link.sent, vec![credit]).unwrap();

@@ -59,7 +59,7 @@ fn a_certificate_that_nobody_has_applied_stalls_no_cut() {
     assert!(!lab.stages(0, Stage::Certified).contains(&id));
     let is_commit = |message: &Message| matches!(message, Message::CutVote(vote) if vote.phase == Phase::Commit);
     lab.live(900_000, |mail| !is_commit(&mail.message));
-    let (value, _) = stored::prepared(&lab.places[2].store, Epoch(1)).unwrap();
+    let (value, _) = stored::PREPARED.get(&lab.places[2].store, Epoch(1)).unwrap();
     assert_eq!(*value.voids, [rivals[0].payment.slot()]);
     lab.stop(0);
     lab.mail.clear();

@@ -111,21 +111,21 @@ impl Preface {
             let header = if epoch.0 == 0 {
                 trust.genesis.clone()
             } else {
-                stored::own_header(reader, epoch)?.header
+                stored::OWN_HEADERS.get(reader, epoch)?.header
             };
-            let (parts, transactions) = history::stored_parts(reader, epoch)?;
+            let (parts, transactions) = history::PARTS.get(reader, epoch)?;
             Some((Cut { header, parts }, transactions))
         };
         let summary = |epoch| {
             cut(Epoch(epoch)).and_then(|(cut, root)| Some(Summary { cut, transactions: root? }))
         };
         let epoch_before = Epoch(span.first.checked_sub(1)?);
-        // Find the first certified header from the span's last epoch on. `stored::header` returns
+        // Find the first certified header from the span's last epoch on. `stored::HEADERS` has
         // only certified headers, whereas `own_header` above returns any that this replica has
         // computed.
         let mut later = span.last..span.last.saturating_add(VOLUME_EPOCHS);
         let certified =
-            later.find_map(|epoch| stored::header(reader, trust.shard(), Epoch(epoch)))?;
+            later.find_map(|epoch| stored::HEADERS.get(reader, (trust.shard(), Epoch(epoch))))?;
         let certified_epoch = certified.header.epoch;
         let mut hand_overs = stored::hand_overs(reader, trust.shard());
         hand_overs.retain(|hand_over| hand_over.header.epoch < certified_epoch);

@@ -337,9 +337,6 @@ impl Core {
             self.indexer.flush()?;
             self.disk.push(ledger.replacing());
             self.disk.push(writes);
-            if let Some(failure) = self.disk.failure() {
-                return Err(failure);
-            }
             self.disk.commit(Durability::Synced)?;
             let signer = Box::new(self.secrets.clone());
             let now = self.clock.now();
@@ -348,9 +345,7 @@ impl Core {
             else {
                 unreachable!("the replica was built from this configuration before");
             };
-            if let Some(failure) = self.disk.failure() {
-                return Err(failure);
-            }
+            self.disk.store().check_reads()?;
             replica.inherit(&self.replica);
             let node = replica.me();
             info!(%node, epoch = replica.decided().0, "continues from a fetched state");
@@ -416,15 +411,12 @@ impl Core {
     }
 
     /// Commits the group's writes, and then delivers its effects. If a read from the store has
-    /// failed during the group, returns that error and commits nothing.
+    /// failed, returns that error and commits nothing.
     fn commit_and_send(
         &mut self,
         effects: Effects,
         stopwatch: &mut Stopwatch,
     ) -> Result<(), StoreError> {
-        if let Some(failure) = self.disk.failure() {
-            return Err(failure);
-        }
         self.disk.commit(if effects.sync { Durability::Synced } else { Durability::Buffered })?;
         stopwatch.end(Phase::Commit);
         // Publish the new state of the shared objects before any reply is sent. A client that has

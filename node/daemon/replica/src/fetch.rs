@@ -261,12 +261,7 @@ fn clear_spare_side(
     let disk = Disk::new(store.clone());
     let is_clear =
         store.commit_in_parts(&mut ShardLedger::spare_rows(shard, &disk)?, should_continue)?;
-    // A read error ends the iteration as if there were no more rows, so check for one explicitly.
-    match disk.failure() {
-        Some(failure) => Err(failure.into()),
-        None if is_clear => Ok(()),
-        None => Err(FetchError::Paused),
-    }
+    is_clear.then_some(()).ok_or(FetchError::Paused)
 }
 
 fn store_beside(

@@ -10,7 +10,6 @@ use smt_base::clock::Clock;
 use smt_consensus::stored;
 use smt_gossip::{Bytes, fair};
 use smt_hierarchy::{Effect, Hierarchy, Input, Message};
-use smt_store::disk::Committed;
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{MAX_MESSAGE_BYTES, NodeId};
 use smt_types::{Canonical, Epoch, ShardAddress};
@@ -94,11 +93,12 @@ pub(super) struct HierarchyTask {
 /// Returns the newest stored header of each shard in this replica's triangle. The hierarchy is
 /// given these at startup, because a shard that has stopped would never publish another header.
 fn stored_headers(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
-    let (here, reader) = (handle.node.shard, Committed(&handle.store));
+    let (here, reader) = (handle.node.shard, &*handle.store);
     let siblings = here.siblings().into_iter().flatten();
-    let others = siblings
-        .filter_map(|shard| stored::header(&reader, shard, stored::newest_of(&reader, shard)?));
-    let own = stored::header(&reader, here, Epoch(handle.status().epoch));
+    let others = siblings.filter_map(|shard| {
+        stored::HEADERS.get(reader, (shard, stored::newest_of(reader, shard)?))
+    });
+    let own = stored::HEADERS.get(reader, (here, Epoch(handle.status().epoch)));
     others.chain(own).collect()
 }
 

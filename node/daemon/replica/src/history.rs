@@ -8,11 +8,9 @@
 
 use smt_archive::body::Decided;
 use smt_consensus::Reader;
-use smt_consensus::stored::{self, HistoryRow};
-use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
-use smt_types::{
-    Address, Amount, Canonical, Digest, Epoch, Excerpt, PaymentId, Seq, SignedPayment,
-};
+use smt_consensus::stored::{self, HistoryKey, HistoryRow};
+use smt_types::credit::Credit;
+use smt_types::{Address, Amount, Digest, Epoch, Excerpt, PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 
 /// An entry in an account's history: a payment, or the fees that the account has collected in a
@@ -43,8 +41,6 @@ pub struct HistoryEntry {
     pub adjusted: bool,
 }
 
-const MAX_ROW_BYTES: usize = 1 + MAX_CREDIT_BYTES;
-
 /// Resolves history rows into entries, and caches batches so that each is read only once.
 pub struct HistoryReader<'a> {
     reader: &'a dyn Reader,
@@ -58,14 +54,15 @@ impl<'a> HistoryReader<'a> {
         HistoryReader { reader, batches: BTreeMap::new() }
     }
 
-    /// Resolves a history row into an entry. Returns `None` if the row or its payment is damaged.
-    pub fn entry(&mut self, key: &[u8], value: &[u8]) -> Option<HistoryEntry> {
-        let (epoch, out, _) = stored::read_history_key(key)?;
-        match HistoryRow::from_bytes(value, MAX_ROW_BYTES).ok()? {
+    /// Resolves a history row into an entry. Returns `None` if the store lacks its payment.
+    pub fn entry(&mut self, key: HistoryKey, row: HistoryRow) -> Option<HistoryEntry> {
+        let (_, epoch, is_received, _) = key;
+        let out = !is_received;
+        match row {
             HistoryRow::Payment(number, index) => {
                 let (reader, digest) =
-                    (self.reader, stored::cut_batch(self.reader, epoch, number)?);
-                let read = || stored::batch(reader, &digest).map(|(batch, _)| batch);
+                    (self.reader, stored::CUT_BATCHES.get(self.reader, (epoch, number))?);
+                let read = || stored::BATCHES.get(reader, digest).map(|(batch, _)| batch);
                 let batch = self.batches.entry(digest).or_insert_with(read).as_ref()?;
                 let payment = &batch.payment(index)?.payment;
                 Some(entry_for(&Credit::of_payment(payment), out, epoch))
@@ -90,7 +87,7 @@ impl<'a> HistoryReader<'a> {
 pub fn archived(
     Decided { cut, body, .. }: &Decided,
     account: &Address,
-) -> Vec<(Vec<u8>, HistoryEntry)> {
+) -> Vec<(HistoryKey, HistoryEntry)> {
     let (shard, epoch, mut entries) = (cut.header.shard, cut.header.epoch, Vec::new());
     // The key of an incoming payment contains its number within the cut. Signed payments are
     // numbered first, then credits from other shards, then credits from this shard's objects. Fees
@@ -100,16 +97,10 @@ pub fn archived(
     let mut list = |credit: &Credit, paid: u64, received: u64| {
         // A cancellation has no money, but uses a seq and a fee.
         if credit.payer == *account && (credit.has_money() || !account.is_object()) {
-            entries.push((
-                stored::paid_key(account, epoch, Seq(paid)),
-                entry_for(credit, true, epoch),
-            ));
+            entries.push(((*account, epoch, false, paid), entry_for(credit, true, epoch)));
         }
         if credit.has_money() && credit.payee == *account {
-            entries.push((
-                stored::received_key(account, epoch, received),
-                entry_for(credit, false, epoch),
-            ));
+            entries.push(((*account, epoch, true, received), entry_for(credit, false, epoch)));
         }
     };
     for (SignedPayment { payment, .. }, number) in body.payments.iter().zip(&mut received) {
@@ -134,17 +125,14 @@ pub fn archived(
     }
     for credit in fees.into_iter().filter(|credit| credit.payee == *account) {
         let entry = HistoryEntry { collected: true, ..entry_for(credit, false, epoch) };
-        entries.push((stored::received_key(account, epoch, u64::MAX), entry));
+        entries.push(((*account, epoch, true, u64::MAX), entry));
     }
     for credit in adjustments.into_iter().filter(|credit| credit.payee == *account) {
         let out = credit.adjustment() < Some(0);
-        let key = match out {
-            true => stored::paid_key(account, epoch, Seq(u64::MAX)),
-            false => stored::received_key(account, epoch, u64::MAX - 1),
-        };
+        let key = (*account, epoch, !out, if out { u64::MAX } else { u64::MAX - 1 });
         entries.push((key, entry_for(credit, out, epoch)));
     }
-    entries.sort_by(|(one, _), (other, _)| one.cmp(other));
+    entries.sort_by_key(|(key, _)| *key);
     entries
 }
 

@@ -75,3 +75,9 @@ pub mod watches;
 
 pub use handle::{ReplicaHandle, Status};
 pub use start::{StartError, StartReplica, start};
+
+/// Returns the types of all columns of a store.
+#[must_use]
+pub fn all_rows() -> Vec<&'static dyn smt_consensus::stored::AnyRows> {
+    [smt_consensus::stored::ALL_ROWS, &smt_ledger::all_rows(), past::ALL_ROWS].concat()
+}

@@ -6,16 +6,15 @@
 //! earlier networks. So a network's epoch 0 has the same running number as its predecessor's last
 //! epoch. Without a restart, running numbers equal epochs.
 //!
-//! The store holds an index of the archive in [`Column::Archived`]. It maps an account's address,
+//! The store holds an index of the archive in [`ARCHIVED`]. It maps an account's address,
 //! or the id of a payment or operation, to the running numbers of the epochs in which it occurs. So
 //! a query opens only the segments of those epochs.
 
-use crate::past::{Continuation, Past};
+use crate::past::{ARCHIVED, Continuation, Past};
 use smt_archive::body::Decided;
 use smt_archive::{ArchiveError, ArchivedNetwork, Span, receipt};
-use smt_consensus::{Column, stored};
+use smt_consensus::stored::{self, Key as _};
 use smt_ledger::history::{RanEntry, postings};
-use smt_store::disk::Committed;
 use smt_store::{KeyRange, Order, Store, StoreError};
 use smt_types::log::{Item, position_of};
 use smt_types::proof::{HistoryReceipt, RanOperation, Record};
@@ -77,10 +76,6 @@ pub(crate) fn tags(
         tags.extend(called(entry, ran).map(|it| tag_of_calls(&it)).chain([tag_of_id(&ran.id.0)]));
     }
     tags
-}
-
-pub(crate) fn index_key(tag: Tag, running: u64) -> Vec<u8> {
-    [tag, running.to_be_bytes()].concat()
 }
 
 /// One network's shard in a lineage.
@@ -278,10 +273,10 @@ impl Lineage {
             return Ok(Vec::new());
         }
         let range = KeyRange::all()
-            .from(&index_key(tag, span.first))
-            .before(&index_key(tag, span.last.saturating_add(1)));
-        let rows = self.store.scan(Column::Archived, &range, order, limit)?;
-        Ok(rows.iter().filter_map(|(key, _)| stored::number_of(key)).collect())
+            .from(&(tag, span.first).to_key())
+            .before(&(tag, span.last.saturating_add(1)).to_key());
+        let rows = self.store.select(ARCHIVED, &range, order, limit)?;
+        Ok(rows.into_iter().map(|((_, running), ())| running).collect())
     }
 
     /// Returns whether the archive proves that the ancestors have run no operation of `object` from
@@ -307,7 +302,7 @@ impl Lineage {
     /// Returns the running numbers that the index lists for this id, newest first. Recent epochs,
     /// for which the store still has all payments, are left out.
     fn epochs_of_id(&self, id: &Digest) -> Vec<u64> {
-        let pruned = stored::first_kept(&Committed(&self.store)).0.saturating_sub(1);
+        let pruned = stored::first_kept(&*self.store).0.saturating_sub(1);
         let older = Span { first: 1, last: self.current.offset.saturating_add(pruned) };
         self.epochs_with(tag_of_id(id), older, Order::Descending, EPOCHS_OF_ID_MAX)
             .unwrap_or_default()

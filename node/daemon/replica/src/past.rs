@@ -8,11 +8,10 @@ use smt_archive::listing::segment_name;
 use smt_archive::span::{VOLUME_EPOCHS, union};
 use smt_archive::{ArchiveError, ArchivedNetwork, Epochs, Folder, Preface, Span, Trust, segment};
 use smt_base::lock;
-use smt_consensus::{Column, Reader, Write, stored};
+use smt_consensus::{Reader, Write, stored};
 use smt_ledger::history::Body;
-use smt_store::disk::Committed;
 use smt_store::{KeyRange, Order, Store};
-use smt_types::{Canonical as _, Digest, Epoch, Genesis, ShardAddress, SnapshotHeader};
+use smt_types::{Digest, Epoch, Genesis, NetworkId, ShardAddress, SnapshotHeader};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use tracing::error;
@@ -20,8 +19,15 @@ use tracing::error;
 /// The number of bytes of a segment that a peer gets in one answer. The last answer can be shorter.
 pub(crate) const PART_BYTES: usize = 1 << 20;
 
-/// The epochs that the archive's index covers. This value is stored in [`Column::Archived`], under
-/// the empty key or, for an ancestor, under its network number.
+smt_consensus::declare_rows! {
+    /// The archive's index. A row means that a [tag](crate::lineage) occurs in the epoch with that
+    /// running number.
+    pub(crate) ARCHIVED in Archived: ([u8; 8], u64) => ();
+    /// What the index covers of an ancestor, or with `None` of this network.
+    ARCHIVED_EPOCHS in ArchivedEpochs: Option<NetworkId> => Indexed;
+}
+
+/// The epochs that the archive's index covers.
 #[derive(Clone, Debug, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub(crate) struct Indexed {
     pub(crate) runs: Vec<Span>,
@@ -30,20 +36,15 @@ pub(crate) struct Indexed {
 }
 
 impl Indexed {
-    fn read(reader: &dyn Reader, key: &[u8]) -> Indexed {
-        let row = reader.get(Column::Archived, key);
-        row.and_then(|row| Indexed::from_bytes(&row, row.len()).ok()).unwrap_or_default()
-    }
-
     pub(crate) fn write(&self, past: &Past) -> Write {
-        stored::put(Column::Archived, past.indexed_key(), self)
+        ARCHIVED_EPOCHS.put(past.indexed_key(), self)
     }
 }
 
 /// Returns the last archived epoch that this store has indexed, or `None` if the node has never had
 /// an archive.
 pub fn last_archived(reader: &dyn Reader) -> Option<Epoch> {
-    Indexed::read(reader, &[]).runs.last().map(|run| Epoch(run.last))
+    ARCHIVED_EPOCHS.get(reader, None)?.runs.last().map(|run| Epoch(run.last))
 }
 
 /// Where a peer's download of a segment continues: the epochs that are left, and the offset in the
@@ -96,8 +97,8 @@ impl Past {
         })
     }
 
-    fn reader(&self) -> Committed<'_> {
-        Committed(&self.store)
+    fn reader(&self) -> &Store {
+        &self.store
     }
 
     /// Returns the ranges of epochs for which a segment can be built from the store alone. This
@@ -110,13 +111,14 @@ impl Past {
         let (reader, decided) = (self.reader(), self.newest());
         // `thinned` is the first epoch that pruning has left complete. Start one epoch later,
         // because a segment also needs the header before its first epoch.
-        let kept = Span { first: stored::thinned(&reader).0.saturating_add(1), last: decided };
+        let kept = Span { first: stored::thinned(reader).0.saturating_add(1), last: decided };
         // Each state sync has skipped the epochs after `before`, up to that of the fetched state.
-        let gaps = stored::gaps(&reader)
+        let gaps = stored::gaps(reader)
             .map(|(before, fetched)| Span { first: before.0.saturating_add(1), last: fetched.0 });
         let lacking = union(gaps.chain(lock(&self.unreadable).iter().map(Span::from)));
-        let is_certified =
-            |epoch: &u64| stored::header(&reader, self.trust.shard(), Epoch(*epoch)).is_some();
+        let is_certified = |epoch: &u64| {
+            stored::HEADERS.get(reader, (self.trust.shard(), Epoch(*epoch))).is_some()
+        };
         let certified = |run: Span| {
             let newest = Span { first: run.last.saturating_sub(VOLUME_EPOCHS), ..run }.within(run);
             Some(Span { last: newest.epochs().rfind(is_certified)?, ..run })
@@ -130,11 +132,11 @@ impl Past {
     }
 
     pub(crate) fn indexed(&self) -> Indexed {
-        Indexed::read(&self.reader(), &self.indexed_key())
+        ARCHIVED_EPOCHS.get(self.reader(), self.indexed_key()).unwrap_or_default()
     }
 
-    fn indexed_key(&self) -> Vec<u8> {
-        self.trust.last.map_or(Vec::new(), |_| self.trust.genesis.network.to_bytes())
+    fn indexed_key(&self) -> Option<NetworkId> {
+        self.trust.last.map(|_| self.trust.genesis.network)
     }
 
     /// Returns the archived epochs that queries can use, which are the indexed ones. An epoch is
@@ -161,7 +163,7 @@ impl Past {
         let last = stored
             .last()
             .map_or(0, |run| *run.end())
-            .max(stored::first_kept(&self.reader()).0.saturating_sub(1));
+            .max(stored::first_kept(self.reader()).0.saturating_sub(1));
         Span { last, ..listing.extent() }.without(&(&stored | &listing.epochs()))
     }
 
@@ -190,8 +192,8 @@ impl Past {
         if let Some(last) = self.trust.last {
             return last.epoch.0;
         }
-        let rows = self.store.scan(Column::OwnHeader, &KeyRange::all(), Order::Descending, 1);
-        rows.unwrap_or_default().first().and_then(|(key, _)| stored::number_of(key)).unwrap_or(0)
+        let rows = self.store.select(stored::OWN_HEADERS, &KeyRange::all(), Order::Descending, 1);
+        rows.unwrap_or_default().first().map_or(0, |(epoch, _)| epoch.0)
     }
 
     /// Returns the header of `epoch` in this node's own chain of headers, from the store or from an
@@ -204,7 +206,7 @@ impl Past {
             let folder = self.folder.as_ref().filter(|_| self.searchable().contains(&epoch))?;
             Some(folder.segment_of(epoch).ok()?.preface().cut(epoch)?.header.clone())
         };
-        let stored = || stored::own_header(&self.reader(), Epoch(epoch)).map(|own| own.header);
+        let stored = || stored::OWN_HEADERS.get(self.reader(), Epoch(epoch)).map(|own| own.header);
         self.trust.last.map_or_else(stored, |_| None).or_else(archived)
     }
 
@@ -254,7 +256,7 @@ impl Past {
         let part = |first: u64| {
             let rest = Span { first, last: span.last };
             match rest.without(&files).into_iter().next().filter(|run| run.first == first) {
-                Some(run) => Preface::stored(run, &self.reader(), &self.trust)
+                Some(run) => Preface::stored(run, self.reader(), &self.trust)
                     .ok_or(ArchiveError::Missing(run)),
                 None => self.in_segment(first, |segment| {
                     segment.preface().slice(rest).ok_or(ArchiveError::missing(first))
@@ -273,8 +275,7 @@ impl Past {
         if self.folder.as_ref().is_some_and(|folder| folder.listing().segment_of(epoch).is_some()) {
             return self.in_segment(epoch, |segment| segment.frame(epoch));
         }
-        let body =
-            Body::stored(Epoch(epoch), &self.reader()).ok_or(ArchiveError::missing(epoch))?;
+        let body = Body::stored(Epoch(epoch), self.reader()).ok_or(ArchiveError::missing(epoch))?;
         Ok((body != Body::default()).then(|| Frame::pack(&body)))
     }
 
@@ -342,8 +343,8 @@ impl Past {
         }
         let from_store = || {
             let preface =
-                Preface::stored(Span { first: epoch, last: epoch }, &self.reader(), &self.trust)?;
-            Expected::of(&preface, epoch)?.verify(Body::stored(Epoch(epoch), &self.reader())?).ok()
+                Preface::stored(Span { first: epoch, last: epoch }, self.reader(), &self.trust)?;
+            Expected::of(&preface, epoch)?.verify(Body::stored(Epoch(epoch), self.reader())?).ok()
         };
         let decided = Arc::new(match self.trust.last.map_or_else(from_store, |_| None) {
             Some(decided) => decided,

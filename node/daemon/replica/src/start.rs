@@ -267,9 +267,9 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let ledger_error = |source| StartError::Ledger { node, dir: from.dir.clone(), source };
     // An unreadable record looks like a missing one. So check for read errors before using the
     // result.
-    let readable = |disk: &Disk| disk.failure().map_or(Ok(()), |source| Err(store_error(source)));
+    let readable = || store.check_reads().map_err(store_error);
     let opened = ShardLedger::open(node.shard, &disk);
-    readable(&disk)?;
+    readable()?;
     let mut ledger = match opened {
         Ok(ledger) => ledger,
         Err(smt_ledger::LedgerError::Empty) => {
@@ -292,7 +292,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     } else {
         check_root(&from, &ledger, &disk)
     };
-    readable(&disk)?;
+    readable()?;
     checked?;
     if !node.is_follower() {
         // Record since when each key has been used with this store. From that time, the core can
@@ -302,9 +302,8 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         let since_us = if from.is_first_start { 0 } else { from.clock.now().max(1) };
         let keys =
             std::iter::once(&from.secrets).chain(&from.next_secrets).map(ReplicaSecrets::key);
-        let new = keys.filter(|key| stored::held_since(&disk, key).is_none());
-        let rows: Vec<_> = new.map(|key| stored::put_held_since(&key, since_us)).collect();
-        readable(&disk)?;
+        let new = keys.filter(|key| stored::HELD_SINCE.get(&disk, *key).is_none());
+        let rows: Vec<_> = new.map(|key| stored::HELD_SINCE.put(key, &since_us)).collect();
         disk.push(rows);
         disk.commit(Durability::Synced).map_err(store_error)?;
     }
@@ -312,7 +311,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let replica =
         Replica::recover(config, Box::new(from.secrets.clone()), ledger, &disk, from.clock.now())
             .ok_or(StartError::NoSuchReplica(node))?;
-    readable(&disk)?;
+    readable()?;
     let network = ArchivedNetwork {
         genesis: from.genesis.clone(),
         hash: from.genesis_hash,
@@ -409,7 +408,7 @@ fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<
             .and_then(|i| from.network.genesis_headers.get(i))
             .map(|h| h.state)
     } else {
-        stored::own_header(disk, epoch).map(|stored| stored.header.state)
+        stored::OWN_HEADERS.get(disk, epoch).map(|stored| stored.header.state)
     };
     let want = header.unwrap_or(Digest::ZERO);
     if got == want {

@@ -92,7 +92,7 @@ pub fn answer(
     let newest = (0..=decided.0)
         .rev()
         .take(2)
-        .find_map(|epoch| stored::header(reader, here, Epoch(epoch)).filter(|_| has_more));
+        .find_map(|epoch| stored::HEADERS.get(reader, (here, Epoch(epoch))).filter(|_| has_more));
     Answer::Cuts(parts, newest.map(Box::new))
 }
 

@@ -20,7 +20,8 @@ use smt_replica::ReplicaHandle;
 use smt_replica::job::Unavailable;
 use smt_replica::lineage::Lineage;
 use smt_replica::peers::NetworkView;
-use smt_store::disk::{Committed, Disk};
+use smt_store::Store;
+use smt_store::disk::Disk;
 use smt_types::header::CertifiedHeader;
 use smt_types::hierarchy::is_ahead;
 use smt_types::message::NodeId;
@@ -115,8 +116,8 @@ impl Node {
         self.handle.ask(move |replica, disk| payer.run(|| question(replica, disk))).await
     }
 
-    pub(crate) fn committed(&self) -> Committed<'_> {
-        Committed(self.handle.store())
+    pub(crate) fn committed(&self) -> &Store {
+        self.handle.store()
     }
 
     pub(crate) fn quorum(&self) -> usize {
@@ -163,7 +164,7 @@ impl Node {
     /// the genesis header, which needs no signatures.
     pub(crate) fn certified(&self, shard: ShardAddress, epoch: Epoch) -> Option<CertifiedHeader> {
         if epoch.0 > 0 {
-            return stored::header(&self.committed(), shard, epoch);
+            return stored::HEADERS.get(self.committed(), (shard, epoch));
         }
         let index = usize::try_from(shard.index()).ok()?;
         let header = self.view.network.genesis_headers.get(index)?.clone();
@@ -177,12 +178,12 @@ impl Node {
     /// Returns the first epoch that pruning has left intact. All earlier epochs are deleted or are
     /// about to be.
     pub(crate) fn pruned(&self) -> Epoch {
-        stored::pruned(&self.committed())
+        stored::pruned(self.committed())
     }
 
     /// Returns the epoch from which the store is complete up to the present.
     pub(crate) fn first_in_store(&self) -> Epoch {
-        stored::first_kept(&self.committed())
+        stored::first_kept(self.committed())
     }
 
     /// Returns the epoch from which this node has all payments, in its store or its archive. It is
@@ -229,7 +230,7 @@ impl Node {
         oldest: u64,
         read: impl FnOnce(&Lineage) -> T + Send + 'static,
     ) -> Result<T, RpcError> {
-        if oldest >= self.running(stored::thinned(&self.committed())) {
+        if oldest >= self.running(stored::thinned(self.committed())) {
             return Ok(tokio::task::block_in_place(|| read(&self.handle.lineage)));
         }
         let handle = self.handle.clone();
@@ -261,7 +262,8 @@ impl Node {
     /// Fails if a cut has voided the payment's slot, so that it has neither a receipt nor a proof.
     pub(crate) fn check_not_void(&self, id: &PaymentId) -> Result<(), RpcError> {
         let text = "the payment's slot is void: it will never be applied";
-        stored::void(&self.committed(), id)
+        stored::VOIDS
+            .get(self.committed(), *id)
             .map_or(Ok(()), |_| Err(RpcError::new(ErrorKind::SlotVoid, text)))
     }
 
@@ -360,6 +362,8 @@ impl Node {
             self.check_fresh()?;
         }
         let mut answer = answer.await;
+        // The answer may have taken an unreadable row for a missing one.
+        self.handle.store().check_reads().map_err(store_error)?;
         if let Err(error) = &mut answer
             && M::NEEDS == Needs::Past
         {
@@ -381,8 +385,10 @@ pub(crate) fn pruned(what: &str, first: Epoch) -> RpcError {
     RpcError::new(ErrorKind::Pruned, text).with("first_epoch", first)
 }
 
-pub(crate) fn store_error(error: smt_store::StoreError) -> RpcError {
-    RpcError::new(ErrorKind::Internal, format!("cannot read the store: {error}"))
+/// Returns the error for a store that cannot be read. The details contain file paths, so only the
+/// replica logs them, when it stops.
+pub(crate) fn store_error(_: smt_store::StoreError) -> RpcError {
+    RpcError::new(ErrorKind::ShardUnavailable, "this node cannot read its store: use another one")
 }
 
 /// Returns the error for an archive that cannot be read. The details contain file paths, so they

@@ -26,7 +26,7 @@ use log::{Log, PAGE_BYTES};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
-use smt_consensus::{Column, Done, Unordered, stored};
+use smt_consensus::{Done, Unordered, stored};
 use smt_ledger::objects::{
     Asset, Attempt, Description, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection,
     Touched,
@@ -98,7 +98,7 @@ impl Objects {
         // Send the client to another replica instead of holding its call until we have caught up.
         // An outcome that is already stored needs no wait.
         if (self.node.declines_operations() || self.node.handle.pulse().has_ended)
-            && stored::outcome(&self.node.committed(), &signed.operation.id()).is_none()
+            && stored::OUTCOMES.get(self.node.committed(), signed.operation.id()).is_none()
         {
             self.node.check_not_ended()?;
             self.node.check_fresh()?;
@@ -112,7 +112,7 @@ impl Objects {
             return Err(error);
         }
         if self.node.handle.live_objects()?.has_wrong_payer(&signed.operation)
-            && stored::outcome(&self.node.committed(), &signed.operation.id()).is_none()
+            && stored::OUTCOMES.get(self.node.committed(), signed.operation.id()).is_none()
         {
             return Err(RpcError::new(ErrorKind::NoGas, Shortage::CallerPays.to_string()));
         }
@@ -211,11 +211,11 @@ impl Objects {
         id: Hex32,
         object: Option<Address>,
     ) -> Result<OperationRecord, RpcError> {
-        let id = trace::operation_id(&self.node.committed(), id);
+        let id = trace::operation_id(self.node.committed(), id);
         let unknown = || {
             RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"))
         };
-        let (ordinal, _) = stored::outcome(&self.node.committed(), &id).ok_or_else(unknown)?;
+        let (ordinal, _) = stored::OUTCOMES.get(self.node.committed(), id).ok_or_else(unknown)?;
         self.newest_log().await?.operation_at(ordinal, object).ok_or_else(unknown)
     }
 
@@ -249,10 +249,8 @@ impl Objects {
             // After a state sync, this node lacks the log entries up to the position of the fetched
             // state. Do not page back beyond that position, because the index would skip the gap as
             // if the object had no operations in it.
-            let from = from.max(ordinal(
-                stored::fetched_position(&self.node.committed()).saturating_add(1),
-                0,
-            ));
+            let from = from
+                .max(ordinal(stored::fetched_position(self.node.committed()).saturating_add(1), 0));
             let log = self.newest_log().await?;
             return getters::run(LineId::Scans(object), move || {
                 log.page_back(object, from..before.0.min(end), limit)
@@ -293,9 +291,9 @@ impl Objects {
     /// Returns the position from which the store has all entries of the log, if it has any.
     fn first_position(&self) -> Option<u64> {
         let reader = self.node.committed();
-        let from = stored::fetched_position(&reader).saturating_add(1).to_be_bytes();
-        let (key, _) = stored::rows(&reader, Column::Entry, &[], &from).next()?;
-        key.first_chunk().copied().map(u64::from_be_bytes)
+        let from = stored::fetched_position(reader).saturating_add(1);
+        let (position, _) = stored::ENTRIES.scan(reader).from(from).limit(1).keys().next()?;
+        Some(position)
     }
 
     /// Returns the position of the last log entry that has run here, or an error if `object` is

@@ -4,7 +4,7 @@
 //!
 //! 1. *store*: checks the version file, and which replica the store belongs to.
 //! 2. *log*: checks that RocksDB's write-ahead log has lost no synced writes.
-//! 3. *tables*: reads each row once, which makes RocksDB verify its checksums.
+//! 3. *tables*: reads each row once, which makes RocksDB verify its checksums, and decodes it.
 //! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest
 //!    snapshot header.
 //! 5. *seats*: verifies that each shard's hand-overs form a chain from its genesis committee.
@@ -20,9 +20,8 @@ use smt_genesis::network_of;
 use smt_ledger::{LedgerError, ShardLedger};
 use smt_store::disk::Disk;
 use smt_store::{Column, Examined, KeyRange, Order, Store, StoreContext, StoreError};
-use smt_types::cut::Decision;
-use smt_types::message::{MAX_MESSAGE_BYTES, NodeId};
-use smt_types::{Canonical as _, Digest, Epoch, RealChecker, SnapshotHeader, Succession};
+use smt_types::message::NodeId;
+use smt_types::{Digest, Epoch, RealChecker, SnapshotHeader, Succession};
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::path::Path;
@@ -144,17 +143,20 @@ type Batches = BTreeSet<[u8; 32]>;
 fn check_tables(store: &Store, findings: &mut Vec<Finding>) -> Option<Batches> {
     let (mut rows, mut bytes, mut is_intact) = (0u64, 0u64, true);
     let mut batches = Batches::new();
-    for &column in Column::ALL {
+    for typed in smt_replica::all_rows() {
+        let (column, mut decoded) = (typed.column(), Ok(()));
         let visited = store.visit(column, &KeyRange::all(), Order::Ascending, |key, value| {
             rows = rows.saturating_add(1);
             bytes = bytes.saturating_add(key.len().saturating_add(value.len()) as u64);
             if column == Column::Batch {
                 batches.extend(key.first_chunk::<32>());
             }
-            ControlFlow::Continue(())
+            decoded = typed.decode(key, value).map(drop);
+            if decoded.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
-        if let Err(error) = visited {
-            is_intact = record_finding(findings, "tables", Err(format_error(&error)));
+        let visited = visited.map_err(|error| format_error(&error));
+        if let Err(text) = visited.and(decoded.map_err(|row| row.to_string())) {
+            is_intact = record_finding(findings, "tables", Err(text));
         }
     }
     is_intact.then(|| {
@@ -193,7 +195,7 @@ fn check_contents(
     let (epoch, root) = (ledger.epoch(), ledger.state_root());
     let own = |epoch: Epoch| match epoch {
         Epoch(0) => Some(genesis.clone()),
-        _ => stored::own_header(&disk, epoch).map(|stored| stored.header),
+        _ => stored::OWN_HEADERS.get(&disk, epoch).map(|stored| stored.header),
     };
     let Some(newest) = own(epoch) else {
         record_finding(
@@ -231,7 +233,7 @@ fn check_contents(
             Err(format!("this replica has stopped voting for good: {reason}")),
         );
     }
-    if let Some(error) = disk.failure() {
+    if let Err(error) = disk.store().check_reads() {
         record_finding(findings, "tables", Err(format_error(&error)));
     }
 }
@@ -250,12 +252,12 @@ fn check_hand_overs(disk: &Disk, network: &Network) -> Option<StepResult> {
         }
         sound = sound.saturating_add(stored.len());
     }
-    match stored::rows(disk, Column::HandOver, &[], &[]).count() {
+    match stored::HAND_OVERS.scan(disk).keys().count() {
         0 => None,
         rows if rows == sound => {
             Some(Ok(format!("{rows} hand-overs, each signed by the committee that it closes")))
         }
-        rows => Some(Err(format!("only {sound} of {rows} hand-overs can be read"))),
+        rows => Some(Err(format!("only {sound} of {rows} hand-overs belong to this network"))),
     }
 }
 
@@ -264,11 +266,9 @@ fn check_hand_overs(disk: &Disk, network: &Network) -> Option<StepResult> {
 fn check_payments(disk: &Disk, batches: &Batches) -> StepResult {
     let first = stored::first_kept(disk);
     let mut cuts = 0u64;
-    for (key, value) in stored::rows(disk, Column::Cut, &[], &stored::epoch_key(first)) {
-        let decision = Decision::from_bytes(&value, MAX_MESSAGE_BYTES)
-            .map_err(|error| format!("a cut: {error}"))?;
+    for (key, decision) in stored::CUTS.scan(disk).from(first).rows() {
         let epoch = decision.value.epoch;
-        if key != stored::epoch_key(epoch) {
+        if key != epoch {
             return Err(format!("the cut of epoch {epoch} is stored under another epoch"));
         }
         // `bits` names each batch of the cut by the digest of its header.
@@ -298,7 +298,7 @@ fn check_headers(
     while header.epoch > Epoch(0) {
         let epoch = header.epoch;
         if certified.is_none()
-            && let Some(found) = stored::header(disk, node.shard, epoch)
+            && let Some(found) = stored::HEADERS.get(disk, (node.shard, epoch))
         {
             if found.header != header {
                 return Err(format!(
@@ -313,9 +313,8 @@ fn check_headers(
         let before = Epoch(epoch.0.saturating_sub(1));
         let Some(previous) = own(before) else {
             // A missing header is a fault only if its epoch is retained and an older header exists.
-            let older = stored::rows(disk, Column::OwnHeader, &[], &[]).next();
-            return match older.filter(|(key, _)| before >= first && *key < stored::epoch_key(epoch))
-            {
+            let older = stored::OWN_HEADERS.scan(disk).limit(1).keys().next();
+            return match older.filter(|older| before >= first && *older < epoch) {
                 Some(_) => Err(format!("the header of epoch {before} is missing")),
                 None => Ok(describe_chain(
                     certified,

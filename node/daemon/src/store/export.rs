@@ -42,9 +42,9 @@ pub fn export(
         ));
     }
     write(out, &old.genesis, &export)?;
-    let past = Past::open(store, old, export.node.shard, archive);
+    let past = Past::open(store.clone(), old, export.node.shard, archive);
     past.and_then(|past| seal_all(&past, &|_| true)).context("adding to --archive")?;
-    Ok(())
+    Ok(store.check_reads()?)
 }
 
 /// Reads the genesis file of the network that has stopped.
@@ -71,7 +71,7 @@ pub(crate) fn read(
     let export = Export::read(&disk, network, node, credit_bytes);
     // `Export::read` cannot tell an unreadable database record from a missing one, so check for a
     // storage error first.
-    disk.failure().map_or(Ok(()), Err).with_context(|| format!("reading {}", state.display()))?;
+    store.check_reads().with_context(|| format!("reading {}", state.display()))?;
     Ok((store, export.with_context(|| format!("cannot export {}", state.display()))?))
 }
 

@@ -16,7 +16,7 @@ use smt_ledger::ShardLedger;
 use smt_replica::past::last_archived;
 use smt_server::tasks::prune::slice;
 use smt_store::disk::Disk;
-use smt_store::{Durability, Examined, Store, StoreContext};
+use smt_store::{Durability, Store, StoreContext, StoreError};
 use smt_types::message::NodeId;
 use smt_types::{Digest, Epoch};
 use std::path::PathBuf;
@@ -52,7 +52,7 @@ impl Prune {
             network_of(&read_genesis(genesis)?).context("the genesis file")?;
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         // A store's identity names its network and its node, and is needed to open it for writing.
-        let Examined { identity, .. } = Store::examine(state, &context)?;
+        let identity = Store::identity(state)?.ok_or(StoreError::Missing { dir: state.clone() })?;
         let node = owner(&identity, &network, &genesis_hash)
             .map_err(|text| anyhow!("the store is {text}"))?;
         let identity = hex::decode(&identity)?;

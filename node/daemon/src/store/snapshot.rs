@@ -9,7 +9,7 @@ use anyhow::{Context, bail, ensure};
 use smt_base::clock::Clock;
 use smt_base::output::say;
 use smt_base::process;
-use smt_consensus::{Column, Ledger as _, Roster, channels, stored};
+use smt_consensus::{Ledger as _, Roster, channels, stored};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
 use smt_ledger::snapshot::{Coverage, Outbox};
 use smt_replica::caches::{CACHE_MIB, CacheSizes};
@@ -250,7 +250,8 @@ fn export_from_store(
     // Pin the state of the newest cut, so that it can be read in chunks.
     replica.ledger_mut().hold();
     let (shard, epoch) = (node.shard, replica.decided());
-    let signed = stored::header(&disk, shard, epoch).zip(stored::decision(&disk, epoch));
+    let signed = stored::HEADERS.get(&disk, (shard, epoch)).zip(stored::decision(&disk, epoch));
+    disk.store().check_reads()?;
     let (header, decision) = signed.with_context(|| {
         format!(
             "the store has no certified header for its newest cut (epoch {}): run the node for a \
@@ -283,7 +284,7 @@ fn export_from_store(
             && !missing.is_empty()
         {
             let stretch =
-                stored::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
+                stored::stretch(&disk, stored::OUTBOX, link.peer, missing.start, missing.end);
             let Some(stretch) = stretch.filter(|stretch| backlog.take(stretch).is_ok()) else {
                 say(&format!(
                     "the store lacks the credits {missing:?} to shard {}, so they are left out",
@@ -294,6 +295,7 @@ fn export_from_store(
             output.append(&Part::Parcels(stretch))?;
         }
     }
+    disk.store().check_reads()?;
     output.finish()?;
     Ok((shard.to_string(), epoch.0, ledger.account_count()))
 }

@@ -111,7 +111,7 @@ impl OldStore {
         let Some(mut ids) = index::inherit_ids(&old, self.epoch) else { return Ok(()) };
         Store::create(dir, &export::store_context(), identity, |store| {
             store.commit_in_parts(&mut ids, &|| true)?;
-            old.failure().map_or(Ok(()), Err)?;
+            self.store.check_reads()?;
             Ok(Disk::new(store).commit(Durability::Synced).map(drop)?)
         })
     }

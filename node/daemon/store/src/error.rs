@@ -55,6 +55,27 @@ pub enum StoreError {
         /// The file, and what is wrong.
         detail: String,
     },
+    /// A commit from before the first release has written the store.
+    #[error(
+        "store {} is from a version before release 0.1.0, whose signed bytes differ ({row}). It is \
+         unchanged. To keep its money and objects, export it with the program that has written it, \
+         and pass the exports to `smt-node genesis build --from`, as the changelog describes",
+        dir.display()
+    )]
+    Unreleased {
+        /// The store's directory.
+        dir: PathBuf,
+        /// The row that shows it.
+        row: smt_consensus::Unreadable,
+    },
+    /// A row could not be read or decoded. The store accepts no further writes.
+    #[error("store {} accepts no writes, because a read has failed: {cause}", dir.display())]
+    Unreadable {
+        /// The store's directory.
+        dir: PathBuf,
+        /// The first failure, which names the column.
+        cause: String,
+    },
     /// A file operation failed.
     #[error("cannot {operation} {}", path.display())]
     Io {

@@ -1,12 +1,13 @@
 //! Manages the files of a replica's store other than RocksDB's own, and creates new stores.
 //!
 //! A replica's directory, `dir`, contains the file `lock`, the database in `store/db/`, and the
-//! text file `store/VERSION`. That file has three values:
+//! text file `store/VERSION`. That file has these values:
 //!
 //! - the format number;
 //! - the identity, a byte string that names the replica and network that own the store;
 //! - in the line `mark`, a random secret that tags this store's commits in RocksDB's write-ahead
-//!   log.
+//!   log;
+//! - during a [migration](crate::migration), in the line `rows`, the version that the rows have.
 
 use std::fmt::Write as _;
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -18,8 +19,8 @@ use crate::StoreError;
 use smt_base::durable;
 use smt_base::version::Unsupported;
 
-/// The version of the store's format that this program writes and reads.
-pub const FORMAT_VERSION: u32 = 1;
+/// The version of the store's format that this program writes. It converts earlier ones.
+pub const FORMAT_VERSION: u32 = 2;
 
 const IDENTITY_BYTES_MAX: usize = 256;
 const HEADER_BYTES_MAX: u64 = 4096;
@@ -109,8 +110,14 @@ fn close_to_others(path: &Path, mode: u32) {
     }
 }
 
+/// The content of the file `VERSION`.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Header {
+    pub(super) version: u32,
+    /// The version of the rows, which is lower than `version` during a migration.
+    pub(super) rows: u32,
+    /// The identity, in hex.
+    pub(super) identity: String,
     /// The secret that tags this store's commits in the write-ahead log. After damage, the log is
     /// searched for this tag. It is random, so that a client cannot plant a fake commit inside a
     /// payment's bytes.
@@ -129,17 +136,17 @@ pub(super) fn read_header(dir: &Path, identity: &[u8]) -> Result<Option<Header>,
     if identity.len() > IDENTITY_BYTES_MAX {
         return Err(StoreError::IdentityTooLong { got: identity.len(), max: IDENTITY_BYTES_MAX });
     }
-    let Some((found, header)) = read_version(dir)? else { return Ok(None) };
+    let Some(header) = read_version(dir)? else { return Ok(None) };
     let expected = to_hex(identity);
-    if found != expected {
+    if header.identity != expected {
+        let found = header.identity;
         return Err(StoreError::Identity { dir: dir.to_path_buf(), found, expected });
     }
     Ok(Some(header))
 }
 
-/// Returns the store's identity in hex and the `Header` with its secret, or `None` if there is no
-/// store.
-pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, StoreError> {
+/// Reads the file `VERSION`. Returns `None` if there is no store.
+pub(super) fn read_version(dir: &Path) -> Result<Option<Header>, StoreError> {
     let store = store_dir(dir);
     match fs::symlink_metadata(&store) {
         Ok(_) => {}
@@ -178,7 +185,7 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
         .and_then(|line| line.strip_prefix("version ")?.parse().ok())
         .ok_or_else(|| corrupt("no version number"))?;
     // Check the number first: later formats may have other fields.
-    if found != FORMAT_VERSION {
+    if !(1..=FORMAT_VERSION).contains(&found) {
         return Err(Unsupported::new(dir, found, FORMAT_VERSION).into());
     }
     let kept = lines
@@ -187,28 +194,35 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
         .filter(|kept| kept.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')))
         .ok_or_else(|| corrupt("no identity"))?;
     let secret = lines.next().and_then(|line| parse_secret(line.strip_prefix("mark ")?));
-    let (Some(secret), Some("end"), None) = (secret, lines.next(), lines.next()) else {
-        return Err(corrupt("cut short or altered"));
-    };
-    Ok(Some((kept.to_owned(), Header { secret })))
+    let rows = lines.next().and_then(|line| line.strip_prefix("rows ")?.parse().ok());
+    let (rows, identity) = (rows.filter(|rows| *rows > 0).unwrap_or(found), kept.to_owned());
+    let header = secret.map(|secret| Header { version: found, rows, identity, secret });
+    let is_whole = |header: &Header| rows <= found && header.text().lines().eq(text.lines());
+    header.filter(is_whole).map(Some).ok_or_else(|| corrupt("cut short or altered"))
 }
 
-/// Returns the content of a `VERSION` file. The last line, `end`, makes truncation detectable.
-fn version_text(identity: &[u8], secret: &[u8; 16]) -> String {
-    format!(
-        "{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n",
-        to_hex(identity),
-        to_hex(secret)
-    )
+impl Header {
+    /// Returns the file's content. The last line, `end`, makes truncation detectable.
+    fn text(&self) -> String {
+        let Header { version, rows, identity, secret } = self;
+        let rows = if rows == version { String::new() } else { format!("rows {rows}\n") };
+        format!(
+            "{TITLE}\nversion {version}\nidentity {identity}\nmark {}\n{rows}end\n",
+            to_hex(secret)
+        )
+    }
+
+    /// Replaces the file of the store in `dir` durably.
+    pub(super) fn write(&self, dir: &Path) -> Result<(), StoreError> {
+        let path = store_dir(dir).join("VERSION");
+        let written = durable::replace(&path, self.text().as_bytes());
+        written.map_err(|source| StoreError::io("write", &path, source))
+    }
 }
 
 pub(super) fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreError> {
-    let Some((_, header)) = read_version(dir)?.filter(|(found, _)| *found == to_hex(from)) else {
-        return Ok(());
-    };
-    let path = store_dir(dir).join("VERSION");
-    let written = durable::replace(&path, version_text(to, &header.secret).as_bytes());
-    written.map_err(|source| StoreError::io("write", &path, source))
+    let header = read_version(dir)?.filter(|header| header.identity == to_hex(from));
+    header.map_or(Ok(()), |header| Header { identity: to_hex(to), ..header }.write(dir))
 }
 
 /// Creates a store under a temporary name, syncs it and renames it, so that a crash leaves either a
@@ -232,10 +246,11 @@ pub(super) fn create(
         StoreError::io("draw a random secret for", &fresh, io::Error::other(source.to_string()))
     })?;
     let version = fresh.join("VERSION");
-    let text = version_text(identity, &secret);
+    let identity = to_hex(identity);
+    let header = Header { version: FORMAT_VERSION, rows: FORMAT_VERSION, identity, secret };
     File::create(&version)
         .and_then(|mut file| {
-            file.write_all(text.as_bytes())?;
+            file.write_all(header.text().as_bytes())?;
             file.sync_all()
         })
         .map_err(|source| StoreError::io("write", &version, source))?;
@@ -247,7 +262,7 @@ pub(super) fn create(
     if let Some(parent) = dir.canonicalize().ok().as_deref().and_then(Path::parent) {
         sync_dir(parent)?;
     }
-    Ok(Header { secret })
+    Ok(header)
 }
 
 /// Checks that RocksDB's file `CURRENT` exists. If it were missing, RocksDB would either create an

@@ -17,7 +17,9 @@
 //! 4. Damage results in an error ([`StoreError::Corrupt`]), never in a panic. Damaged files are not
 //!    changed.
 //! 5. Only one process can use a store. A store of another replica or network, or of a newer
-//!    format, is refused and not changed.
+//!    format, is refused and not changed. One of an earlier format is [converted](migration).
+//! 6. An unreadable row never counts as a missing one. Once any thread has failed to read or decode
+//!    a row, each commit returns [`StoreError::Unreadable`], and so does [`Store::check_reads`].
 //!
 //! **Recovery of the write-ahead log.** The kernel writes unsynced pages to disk in any order, so
 //! after a crash the log can have intact records that follow damaged ones. The store must tolerate
@@ -50,6 +52,7 @@ pub mod disk;
 mod error;
 mod files;
 mod frames;
+mod migration;
 mod space;
 mod wal;
 
@@ -63,11 +66,15 @@ pub use wal::Tear;
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use rocksdb::{DB, ReadOptions};
-use smt_consensus::Write;
+use smt_consensus::stored::{Key, Rows};
+use smt_consensus::{Reader, Unreadable, Write};
+use smt_types::Canonical;
 
 use commit::Writer;
+use files::Header;
 pub use files::{LOCK_FILE, LockFile};
 
 /// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/tests/fuzz`).
@@ -89,6 +96,10 @@ pub struct Store {
     writer: Writer,
     db: DB,
     dir: PathBuf,
+    /// Why the first failed read has failed.
+    unreadable: OnceLock<String>,
+    /// The converted copy that an examined store of an earlier format is read from.
+    scratch: Option<tempfile::TempDir>,
     /// The directory's lock. It is the last field and so is dropped last, because the database must
     /// be closed before the directory is released.
     _lock: LockFile,
@@ -107,7 +118,8 @@ pub struct Examined {
 }
 
 impl Store {
-    /// Opens the store in `dir`. Creates directory and store if needed.
+    /// Opens the store in `dir`. Creates directory and store if needed, and converts a store of an
+    /// earlier format.
     ///
     /// `identity` (at most 256 bytes, such as genesis hash and replica) is stored at creation and
     /// must match later.
@@ -119,10 +131,7 @@ impl Store {
     pub fn open(dir: &Path, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {
         let lock = LockFile::acquire(dir)?;
         let header = match files::read_header(dir, identity)? {
-            Some(header) => {
-                copy::clear(dir)?;
-                header
-            }
+            Some(header) => header,
             None => files::create(dir, identity, |db_dir| {
                 DB::open(&context.options(true), db_dir)
                     .map(drop)
@@ -132,17 +141,26 @@ impl Store {
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
         wal::check(dir, &db_dir, &header.secret)?;
+        migration::refuse_unreleased(dir, context, &header)?;
+        copy::clear(dir)?;
         let opened = DB::open(&context.options(false), &db_dir);
         let opened = opened.and_then(|db| db.set_options(&context::OPEN_OPTIONS).map(|()| db));
+        let store = Store::new(dir, opened, &header, lock)?;
+        store.migrate(header, |header| header.write(dir))?;
+        Ok(store)
+    }
+
+    fn new(
+        dir: &Path,
+        opened: Result<DB, rocksdb::Error>,
+        header: &Header,
+        _lock: LockFile,
+    ) -> Result<Store, StoreError> {
         let db = opened.map_err(|source| StoreError::reading(dir, "open the database", source))?;
         // Opening has replayed the log into synced table files, so everything is durable now.
-        let floor = db.latest_sequence_number();
-        Ok(Store {
-            writer: Writer::new(header.secret, floor),
-            db,
-            dir: dir.to_path_buf(),
-            _lock: lock,
-        })
+        let writer = Writer::new(header.secret, db.latest_sequence_number());
+        let (dir, unreadable) = (dir.to_path_buf(), OnceLock::new());
+        Ok(Store { writer, db, dir, unreadable, scratch: None, _lock })
     }
 
     /// Returns the identity of the store in `dir` in hex, or `None` if there is no store.
@@ -150,7 +168,7 @@ impl Store {
     /// # Errors
     /// The store's `VERSION` file is damaged or of another format.
     pub fn identity(dir: &Path) -> Result<Option<String>, StoreError> {
-        Ok(files::read_version(dir)?.map(|(identity, _)| identity))
+        Ok(files::read_version(dir)?.map(|header| header.identity))
     }
 
     /// Changes the identity of the store in `dir` from `from` to `to`. Does nothing if there is no
@@ -169,29 +187,33 @@ impl Store {
         files::store_dir(dir).exists()
     }
 
-    /// Opens the store in `dir` read-only, whatever its identity, for offline inspection. Commits
-    /// to it fail. The directory is locked, so no node can use the store meanwhile.
+    /// Opens the store in `dir` read-only, whatever its identity, for offline inspection. Nothing
+    /// changes it: a store of an earlier format is converted in a temporary directory. The store's
+    /// directory is locked, so no node can use the store meanwhile.
     ///
     /// # Errors
     /// As [`Store::open`], and [`StoreError::Missing`] if there is no store.
     pub fn examine(dir: &Path, context: &StoreContext) -> Result<Examined, StoreError> {
         // Check that a store exists before locking, which would create a lock file.
         let version = files::read_version(dir)?;
-        let (identity, header) =
-            version.ok_or_else(|| StoreError::Missing { dir: dir.to_path_buf() })?;
+        let header = version.ok_or_else(|| StoreError::Missing { dir: dir.to_path_buf() })?;
         let lock = LockFile::for_reading(dir)?;
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
         let tear = wal::inspect(dir, &db_dir, &header.secret)?;
-        let db = DB::open_for_read_only(&context.options(false), &db_dir, false)
-            .map_err(|source| StoreError::reading(dir, "open the database", source))?;
-        let floor = db.latest_sequence_number();
-        let store = Store {
-            writer: Writer::new(header.secret, floor),
-            db,
-            dir: dir.to_path_buf(),
-            _lock: lock,
-        };
+        migration::refuse_unreleased(dir, context, &header)?;
+        let (identity, mut options) = (header.identity.clone(), context.options(false));
+        if header.rows == FORMAT_VERSION {
+            let opened = DB::open_for_read_only(&options, &db_dir, false);
+            return Ok(Examined { store: Store::new(dir, opened, &header, lock)?, identity, tear });
+        }
+        let scratch = migration::scratch_copy(&db_dir)
+            .map_err(|source| StoreError::io("make a temporary copy of", &db_dir, source))?;
+        // A compaction would rewrite the linked files into the temporary directory.
+        options.set_disable_auto_compactions(true);
+        let mut store = Store::new(dir, DB::open(&options, scratch.path()), &header, lock)?;
+        store.scratch = Some(scratch);
+        store.migrate(header, |_| Ok(()))?;
         Ok(Examined { store, identity, tear })
     }
 
@@ -236,6 +258,23 @@ impl Store {
             if entries.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
         Ok(entries)
+    }
+
+    /// Like [`Store::scan`], but decodes the rows.
+    ///
+    /// # Errors
+    /// As [`Store::check_reads`].
+    pub fn select<K: Key, V: Canonical>(
+        &self,
+        rows: &Rows<K, V>,
+        range: &KeyRange,
+        order: Order,
+        limit: usize,
+    ) -> Result<Vec<(K, V)>, StoreError> {
+        let entries = self.scan(rows.column, range, order, limit)?;
+        let decoded =
+            entries.iter().map_while(|(key, value)| rows.read(self, key, value)).collect();
+        self.check_reads().map(|()| decoded)
     }
 
     /// Calls `visitor` for the entries of `range` in `order`, from one consistent view, until
@@ -283,8 +322,9 @@ impl Store {
     /// # Errors
     /// [`StoreError::TooLarge`] above [`MAX_WRITE_SET_BYTES`] (nothing is written, and the store
     /// still works); [`StoreError::Write`] for the first failed write or sync,
-    /// [`StoreError::Failed`] afterwards.
+    /// [`StoreError::Failed`] afterwards; [`StoreError::Unreadable`] after a failed read.
     pub fn commit(&self, set: WriteSet, durability: Durability) -> Result<(), StoreError> {
+        self.check_reads()?;
         self.writer.commit(&self.db, &self.dir, set, durability, || true).map(drop)
     }
 
@@ -298,7 +338,10 @@ impl Store {
         set: WriteSet,
         condition: impl FnOnce() -> bool,
     ) -> Result<bool, StoreError> {
-        self.writer.commit(&self.db, &self.dir, set, Durability::Buffered, condition)
+        let holds = || condition() && self.check_reads().is_ok();
+        let is_committed =
+            self.writer.commit(&self.db, &self.dir, set, Durability::Buffered, holds)?;
+        self.check_reads().map(|()| is_committed)
     }
 
     /// Commits any number of writes in order, as a series of write sets of a few megabytes each.
@@ -322,7 +365,8 @@ impl Store {
                 set.push(column, &key, value.as_deref());
             }
             if set.is_empty() {
-                return Ok(true);
+                // A failed read may have ended `writes` early.
+                return self.check_reads().map(|()| true);
             }
             self.commit(set, Durability::Buffered)?;
         }
@@ -369,12 +413,40 @@ impl Store {
         self.writer.is_failed()
     }
 
+    /// Checks that no read has failed since the store was opened. A [`Reader`] cannot return errors,
+    /// so call this before using what was read through one, unless a commit comes first.
+    ///
+    /// # Errors
+    /// [`StoreError::Unreadable`].
+    pub fn check_reads(&self) -> Result<(), StoreError> {
+        let Some(cause) = self.unreadable.get() else { return Ok(()) };
+        Err(StoreError::Unreadable { dir: self.dir.clone(), cause: cause.clone() })
+    }
+
     fn read_error(
         &self,
         operation: &'static str,
         column: Column,
         source: rocksdb::Error,
     ) -> StoreError {
-        StoreError::reading(&self.dir, format!("{operation} in column {column:?}"), source)
+        let operation = format!("{operation} in column {column:?}");
+        self.unreadable.get_or_init(|| format!("{operation}: {source}"));
+        StoreError::reading(&self.dir, operation, source)
+    }
+}
+
+/// Reads the committed rows. [`Store::check_reads`] returns the error of a failed read.
+impl Reader for Store {
+    fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>> {
+        Store::get(self, column, key).unwrap_or_default()
+    }
+
+    fn range(&self, column: Column, prefix: &[u8], from: &[u8], limit: usize) -> Vec<Entry> {
+        let range = KeyRange::prefix(prefix).from(from);
+        self.scan(column, &range, Order::Ascending, limit).unwrap_or_default()
+    }
+
+    fn unreadable(&self, row: Unreadable) {
+        self.unreadable.get_or_init(|| row.to_string());
     }
 }

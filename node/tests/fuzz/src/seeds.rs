@@ -241,9 +241,7 @@ fn forwarded_call_and_answer() -> Vec<Vec<u8>> {
 fn backlog() -> (Box<Outbox>, Stretch) {
     let (State { node, store, manifest, .. }, destination) = (state(), shape().shards[1]);
     let count = manifest.opening.channels.with(destination).unwrap().sent.count;
-    let parcels =
-        stored::stretch(store, smt_consensus::ports::Column::Outbox, destination, 0, count)
-            .unwrap();
+    let parcels = stored::stretch(store, stored::OUTBOX, destination, 0, count).unwrap();
     let shown_by = channels::own_header_for(store, node.shard, destination);
     (Box::new(Outbox { destination, consumed: 0, shown_by }), parcels)
 }
@@ -272,8 +270,9 @@ fn payment() -> SignedPayment {
 /// Of the first payment in the simulated network.
 fn receipt() -> Receipt {
     let State { store, node, .. } = state();
-    let digest = stored::number(store, Epoch(0), node.replica, smt_types::BatchNumber(0)).unwrap();
-    let (batch, _) = stored::batch(store, &digest).unwrap();
+    let digest =
+        stored::NUMBERS.get(store, (Epoch(0), node.replica, smt_types::BatchNumber(0))).unwrap();
+    let (batch, _) = stored::BATCHES.get(store, digest).unwrap();
     let batch = batch.into_batch().unwrap();
     let leaves: Vec<Digest> = batch.payments.iter().map(SignedPayment::leaf).collect();
     let applied =

@@ -87,7 +87,7 @@ fn build() -> State {
     let (shard, ledger) = (place.id.shard, place.replica.as_mut().unwrap().ledger_mut());
     ledger.hold();
     let (epoch, path) = (ledger.epoch(), smt_trie::KeyPath::new(&owners[0].address.0));
-    let header = stored::header(&place.store, shard, epoch).unwrap();
+    let header = stored::HEADERS.get(&place.store, (shard, epoch)).unwrap();
     let manifest =
         ledger.held().unwrap().manifest(header, stored::decision(&place.store, epoch).unwrap());
     let chunks = Tree::ALL.map(|tree| ledger.held_chunk(tree, &path).unwrap());
@@ -117,7 +117,7 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
     // The other shards stand with their genesis: a path does not show what they hold.
     let mut headers = lab.shape.network.genesis_headers.clone();
     let epoch = ledger.epoch();
-    headers[0] = stored::header(store, shard, epoch).unwrap().header;
+    headers[0] = stored::HEADERS.get(store, (shard, epoch)).unwrap().header;
     let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
     let root = global_root(shard.level(), &leaves).unwrap();
     let place = light::Place::among(&headers, shard).unwrap();

@@ -101,7 +101,8 @@ fn a_replica_finds_that_a_call_never_ran_only_if_it_would_know() {
     while let writes @ [_, ..] = &pruner.next(&*store, &horizon)[..] {
         store.write(writes);
     }
-    assert_eq!(store.len(smt_consensus::Column::Outcome), 0);
+    use smt_consensus::Column::{Caused, FirstAttempt, Outcome, Outputs};
+    assert_eq!([Outcome, Outputs, FirstAttempt, Caused].map(|column| store.len(column)), [0; 4]);
     assert_eq!(findings(&lab, 3), [Err(TooOld); 3]);
 
     let mut lab = restarted(&lab);

@@ -5,7 +5,7 @@ use super::liars::{next_proposal, report_after, signed};
 use super::*;
 use smt_consensus::Column;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant, plant_with_assertions};
-use smt_consensus::ports::{Known, Write};
+use smt_consensus::ports::Known;
 use smt_sim::lab::Mail;
 use smt_sim::random::Random;
 use smt_sim::shape::shape_with;
@@ -92,7 +92,9 @@ fn a_preparer_serves_the_value_after_a_restart() {
     certify_behind_a_twin(&mut lab);
     let named = next_proposal(&mut lab).value.bits[0].clone();
     lab.live(300_000, |mail| !matches!(mail.message, Message::CutVote(_)));
-    assert!(stored::cut_vote(&lab.places[2].store, Epoch(1), View(0), Phase::Prepare).is_some());
+    assert!(
+        stored::CUT_VOTES.get(&lab.places[2].store, (Epoch(1), View(0), Phase::Prepare)).is_some()
+    );
     lab.restart(2);
     lab.hand(0, 2, Message::Ask(Ask::Excerpt(named.header, named.bits)));
     assert!(lab.mail.iter().any(|mail| matches!(mail.message, Message::Excerpt(_, Some(_)))));
@@ -105,9 +107,8 @@ fn a_shelf_that_has_outlived_its_cut_pays_nothing_twice_and_is_cleared() {
     certify_behind_a_twin(&mut lab);
     next_proposal(&mut lab);
     lab.live(300_000, |mail| !matches!(mail.message, Message::CutVote(_)));
-    let row = |(key, value)| Write { column: Column::Shelf, key, value: Some(value) };
-    let shelf =
-        Vec::from_iter(stored::rows(&lab.places[2].store, Column::Shelf, &[], &[]).map(row));
+    let row = |(key, value)| stored::SHELF.put(key, &value);
+    let shelf = Vec::from_iter(stored::SHELF.scan(&lab.places[2].store).rows().map(row));
     lab.live(5 * SECOND, |_| true);
     lab.stop(2);
     lab.places[2].store.write(&shelf);
@@ -274,7 +275,7 @@ fn four_liars_of_nine_cannot_attest_a_credit() {
     lab.hand(1, 0, Message::Proposal(Box::new(proposal)));
     let parcels = Stretch(Bounded::truncated(parcels));
     lab.hand(1, 0, Message::Chain(Box::new(ChainPart { source, parcels })));
-    assert!(stored::cut_votes(&lab.places[0].store, Epoch(1)).is_empty());
+    assert!(stored::CUT_VOTES.scan(&lab.places[0].store).under(Epoch(1)).first().is_none());
 }
 
 #[test]

@@ -181,7 +181,8 @@ fn a_prepared_cut_outlasts_a_restart_of_all() {
     (1..8).for_each(|to| lab.hand(0, to, if to <= 5 { x.clone() } else { y.clone() }));
     lab.operate(1, 1, &call(&lab, 2, 0));
     lab.live(300_000, |mail| mail.message.kind() != "report");
-    let suspecting = stored::report(&lab.places[1].store, Epoch(1), View(0)).expect("it suspects");
+    let suspecting =
+        stored::REPORTS.get(&lab.places[1].store, (Epoch(1), View(0))).expect("it suspects");
     for to in 1..=5 {
         [0, 8]
             .into_iter()
@@ -246,7 +247,7 @@ fn a_cut_is_stamped_above_the_header_of_its_credits() {
     lab.stop(liar.0.into());
     let source = lab.places[4].id.shard;
     let CertifiedHeader { header, changes, .. } =
-        stored::header(&lab.places[4].store, source, lab.replica(4).decided()).unwrap();
+        stored::HEADERS.get(&lab.places[4].store, (source, lab.replica(4).decided())).unwrap();
     let sources = Bounded::truncated(vec![SourceCount {
         source,
         count: 1,

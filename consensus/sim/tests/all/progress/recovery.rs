@@ -107,7 +107,9 @@ fn no_proposer_waits_for_a_replica_that_is_far_behind() {
     let cuts_in_ten_seconds = |lag: u64| {
         let mut lab = Lab::with(0, 4);
         lab.live(3 * SECOND, |_| true);
-        let old = stored::report(&lab.places[3].store, Epoch(1), View(0)).expect("it has reported");
+        let old = stored::REPORTS
+            .get(&lab.places[3].store, (Epoch(1), View(0)))
+            .expect("it has reported");
         lab.stop(3);
         lab.live(20 * SECOND, |_| true);
         (1..3).for_each(|node| lab.approve(node, &[Reconfiguration::Rules(Rules::NEWEST)]));

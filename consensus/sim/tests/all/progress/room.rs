@@ -46,7 +46,7 @@ fn a_real_payment_keeps_no_junk_on_disk() {
     // What is left suffices for receipts, and for a node that replays the cuts.
     for Batch { header, payments, .. } in &batches {
         let store = &lab.places[0].store;
-        let (excerpt, vote) = stored::batch(store, &header.digest()).unwrap();
+        let (excerpt, vote) = stored::BATCHES.get(store, header.digest()).unwrap();
         let path = excerpt.tree().unwrap().path(0).unwrap();
         assert_eq!(path.root(payments[0].leaf(), header.count), Some(header.root));
         assert!(vote.is_some() && stored::applied(store, &header.digest()).len() == 3);
@@ -80,7 +80,7 @@ fn a_change_of_seat_keeps_no_junk_on_disk() {
     assert!(stored_bytes(&lab, 0) < 5_000, "{} bytes", stored_bytes(&lab, 0));
 
     thin_all(&mut lab, 0);
-    let stored = |n: usize| stored::batch(&lab.places[0].store, &batches[n].header.digest());
+    let stored = |n: usize| stored::BATCHES.get(&lab.places[0].store, batches[n].header.digest());
     assert_eq!(stored(0).unwrap().0.payment(0), Some(&batches[0].payments[0]));
     assert!(stored(1).is_none());
 }
@@ -122,8 +122,8 @@ fn a_slice_of_the_pruner_is_dropped_if_a_cut_has_taken_from_its_batch() {
     while let slice @ [_, ..] = pruner.next(&*store, &horizon).as_slice() {
         store.write(slice);
     }
-    assert!(stored::has_batch(&*store, &digest));
-    assert!(stored::applied_by(&*store, &digest, ReplicaIndex(2)).is_some());
+    assert!(stored::BATCHES.has(&*store, digest));
+    assert!(stored::APPLIED.get(&*store, (digest, ReplicaIndex(2))).is_some());
 }
 
 /// A client sends each gateway another list of long payments with the same seqs.
@@ -148,7 +148,7 @@ fn void_payments_take_little_disk_and_not_for_long() {
 
     thin_all(&mut lab, 0);
     assert!(bytes(&lab) < 200_000, "{} bytes", bytes(&lab));
-    let void = stored::void(&lab.places[0].store, &last.payment.id());
+    let void = stored::VOIDS.get(&lab.places[0].store, last.payment.id());
     assert_eq!(void, Some((last.payment.slot(), Epoch(1))), "its wallet can still get a proof");
 }
 

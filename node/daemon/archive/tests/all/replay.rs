@@ -4,14 +4,14 @@ use crate::support::Shard;
 use smt_archive::balances::Balances;
 use smt_archive::statement::Part;
 use smt_archive::{Folder, Span, receipt};
-use smt_consensus::{Column, stored};
+use smt_consensus::stored;
 use smt_ledger::history::{Reason, postings};
 use smt_replica::history::{HistoryReader, archived};
 use smt_sim::Options;
 use smt_sim::keys::StandInChecker;
 use smt_sim::world::World;
+use smt_types::Address;
 use smt_types::proof::Record;
-use smt_types::{Address, Epoch};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[test]
@@ -106,14 +106,9 @@ fn check_histories(shard: &Shard, folder: &Folder, accounts: &BTreeSet<Address>)
     // The store writes the rows of an epoch some time after its cut.
     let span = Span { first: 1, last: shard.span().last - 3 };
     let (mut reader, mut from_archive) = (HistoryReader::new(&shard.store), BTreeMap::new());
-    let is_in_span = |key: &[u8]| {
-        stored::read_history_key(key).is_some_and(|(epoch, ..)| epoch <= Epoch(span.last))
-    };
-    let rows =
-        shard.store.rows().filter(|(column, key, _)| *column == Column::History && is_in_span(key));
-    let from_store = BTreeMap::from_iter(
-        rows.map(|(_, key, value)| (key.to_vec(), reader.entry(key, value).unwrap())),
-    );
+    let rows = stored::HISTORY.scan(&shard.store).rows().filter(|(key, _)| key.1.0 <= span.last);
+    let from_store =
+        BTreeMap::from_iter(rows.map(|(key, row)| (key, reader.entry(key, row).unwrap())));
     for decided in folder.read(span).map(Result::unwrap) {
         from_archive.extend(accounts.iter().flat_map(|account| archived(&decided, account)));
     }

@@ -46,11 +46,13 @@ impl Shard {
     /// All epochs up to the last certified one.
     pub(crate) fn span(&self) -> Span {
         let executed =
-            (1..).take_while(|epoch| stored::own_header(&self.store, Epoch(*epoch)).is_some());
+            (1..).take_while(|epoch| stored::OWN_HEADERS.get(&self.store, Epoch(*epoch)).is_some());
         Span {
             first: 1,
             last: executed
-                .filter(|epoch| stored::header(&self.store, self.address, Epoch(*epoch)).is_some())
+                .filter(|epoch| {
+                    stored::HEADERS.get(&self.store, (self.address, Epoch(*epoch))).is_some()
+                })
                 .last()
                 .unwrap(),
         }

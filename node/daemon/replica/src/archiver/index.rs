@@ -12,12 +12,12 @@
 
 use crate::handle::ReplicaHandle;
 use crate::lineage;
-use crate::past::{Indexed, Past};
+use crate::past::{ARCHIVED, Indexed, Past};
 use smt_archive::listing::segment_name;
 use smt_archive::span::union;
 use smt_archive::{ArchiveError, Flaw, Folder, Segment, Span};
 use smt_base::output::chain;
-use smt_consensus::{Column, Write, stored};
+use smt_consensus::Write;
 use smt_store::disk::Disk;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -106,18 +106,12 @@ pub(super) fn advance(
         // `oldest` shows that rows remain to be deleted.
         let shrunk = Indexed { runs: kept.among(&runs), oldest };
         let disk = Disk::new(handle.store().clone());
-        // Start at the key `[0]`, which skips `Indexed` under the empty key. Each row's key ends
-        // with the epoch's running number (see `lineage`), which `number_of` reads.
-        let rows =
-            stored::rows(&disk, Column::Archived, &[], &[0]).take_while(|_| handle.is_running());
+        let keys = ARCHIVED.scan(&disk).keys().take_while(|_| handle.is_running());
         let pruned = Span { first: 1, last: kept.first.saturating_sub(1) }.shifted(past.offset);
-        let old = rows.filter(|(key, _)| {
-            stored::number_of(key).is_some_and(|running| pruned.epochs().contains(&running))
-        });
+        let old = keys.filter(|(_, running)| pruned.epochs().contains(running));
         commit(
             handle,
-            std::iter::once(shrunk.write(past))
-                .chain(old.map(|(key, _)| stored::delete(Column::Archived, key))),
+            std::iter::once(shrunk.write(past)).chain(old.map(|key| ARCHIVED.delete(key))),
         )?;
         commit(handle, [Indexed { oldest: kept.first, ..shrunk }.write(past)])?;
     }
@@ -146,12 +140,7 @@ fn index(
             // The store writes sorted keys much faster.
             rows.sort_unstable();
             rows.dedup();
-            commit(
-                handle,
-                rows.drain(..).map(|(tag, running)| {
-                    stored::put(Column::Archived, lineage::index_key(tag, running), &())
-                }),
-            )?;
+            commit(handle, rows.drain(..).map(|key| ARCHIVED.put(key, &())))?;
         }
     }
     Ok(span)

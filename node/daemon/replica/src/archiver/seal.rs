@@ -16,7 +16,6 @@ use smt_archive::{ArchiveError, Flaw, Folder, Span};
 use smt_base::output::chain;
 use smt_consensus::prune::WHOLE_EPOCHS;
 use smt_consensus::stored;
-use smt_store::disk::Committed;
 use smt_types::Epoch;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -245,7 +244,7 @@ impl Sealer {
         }
         // Always seal the epochs before the store's newest gap, because queries read them only from
         // the archive.
-        let before_gap = stored::first_kept(&Committed(self.handle.store())).0.saturating_sub(1);
+        let before_gap = stored::first_kept(&**self.handle.store()).0.saturating_sub(1);
         before_gap.max(last_aged(self.handle.status().epoch))
     }
 

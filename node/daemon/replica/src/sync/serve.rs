@@ -13,7 +13,7 @@
 
 use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
-use smt_consensus::{Column, Reader as _, Replica, channels, stored};
+use smt_consensus::{Replica, channels, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Held, Outbox};
 use smt_store::disk::Disk;
@@ -75,7 +75,8 @@ impl StateServer {
             Ask::Manifest(epoch) => {
                 let Some(held) = self.held(replica, now, *epoch) else { return Answer::Gone };
                 // The header may not have its quorum of signatures yet.
-                let parts = stored::header(disk, shard, *epoch).zip(stored::decision(disk, *epoch));
+                let parts =
+                    stored::HEADERS.get(disk, (shard, *epoch)).zip(stored::decision(disk, *epoch));
                 parts.map_or(Answer::Gone, |(header, decision)| {
                     Answer::Manifest(Box::new(held.manifest(header, decision)))
                 })
@@ -103,7 +104,7 @@ impl StateServer {
                 if let Hold::Offered(_, lease) = &mut self.hold {
                     lease.record_request(now);
                 }
-                stored::stretch(disk, Column::Outbox, *destination, *first, *count)
+                stored::stretch(disk, stored::OUTBOX, *destination, *first, *count)
                     .map_or(Answer::Gone, Answer::Parcels)
             }
             // These requests are answered elsewhere, directly from the store.
@@ -225,14 +226,10 @@ impl StateServer {
     fn standing(&self, replica: &Replica<ShardLedger>, disk: &Disk) -> Standing {
         // Search from the first epoch that pruning has left complete, because older cuts may be
         // partly deleted.
-        let from = stored::epoch_key(stored::pruned(disk));
-        let oldest = disk
-            .range(Column::Cut, &[], &from, 1)
-            .first()
-            .and_then(|(key, _)| key.first_chunk::<8>().copied());
+        let oldest = stored::CUTS.scan(disk).from(stored::pruned(disk)).limit(1).keys().next();
         Standing {
             decided: replica.decided(),
-            oldest: Epoch(oldest.map_or(u64::MAX, u64::from_be_bytes)),
+            oldest: oldest.unwrap_or(Epoch(u64::MAX)),
             held: if let Hold::Offered(epoch, _) = self.hold { Some(epoch) } else { None },
         }
     }

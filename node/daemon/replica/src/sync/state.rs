@@ -5,7 +5,7 @@
 //! `writes`, which switches the store to the new state.
 
 use super::file::{FileError, Part, Reader};
-use smt_consensus::{Column, Network, Write, adopt, stored};
+use smt_consensus::{Network, Write, adopt, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Backlog, Manifest, Outbox, SnapshotError};
 use smt_store::{Store, StoreError};
@@ -89,7 +89,7 @@ impl ShardState {
             reader.seek(*at)?;
             // Any record other than parcels ends this outbox.
             while let Some(Part::Parcels(stretch)) = reader.part()? {
-                let row = |parcel| stored::put_parcel(Column::Outbox, outbox.destination, parcel);
+                let row = |parcel| stored::put_parcel(stored::OUTBOX, outbox.destination, parcel);
                 if !store.commit_in_parts(&mut stretch.0.iter().map(row), should_continue)? {
                     return Ok(false);
                 }

@@ -8,9 +8,10 @@ use smt_api::schema::{self, OperationRecord, Origin};
 use smt_api::wire::{Decimal, HexBytes, SafeText};
 use smt_consensus::budget::{Cost, ENTRY_BYTES};
 use smt_consensus::stored;
+use smt_consensus::stored::Key as _;
 use smt_replica::ReplicaHandle;
-use smt_store::disk::Committed;
-use smt_store::{Column, KeyRange, Order};
+use smt_store::Store;
+use smt_store::{KeyRange, Order};
 use smt_types::address::Hrp;
 use smt_types::credit::Credit;
 use smt_types::log::{Entry, Item, ordinal, position_of};
@@ -34,16 +35,16 @@ pub(super) struct Log {
 }
 
 impl Log {
-    fn reader(&self) -> Committed<'_> {
-        Committed(self.handle.store())
+    fn reader(&self) -> &Store {
+        self.handle.store()
     }
 
     /// Returns the entry at `position`, and the epoch of the cut that contains the entry, if any.
     pub(super) fn entry(&self, position: u64) -> Option<(Entry, Option<Epoch>)> {
         // Entries are stored by position and term. The cut that contains an entry records its term.
-        let cut = stored::log_cut(&self.reader(), position);
+        let cut = stored::log_cut(self.reader(), position);
         let term = cut.map_or(self.newest, |(_, _, _, term)| term);
-        Some((stored::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
+        Some((stored::ENTRIES.get(self.reader(), (position, term))?, cut.map(|(epoch, ..)| epoch)))
     }
 
     /// Returns the operation at [`ordinal`]. If `object` is given, returns the operation from that
@@ -145,18 +146,14 @@ impl Log {
     ) -> Result<Vec<u64>, RpcError> {
         let Some(last) = ordinals.clone().next_back() else { return Ok(Vec::new()) };
         let [first, end] = [position_of(ordinals.start).0, position_of(last).0.saturating_add(1)]
-            .map(|position| stored::object_log_key(&object, position));
-        let rows = self.handle.store().scan(
-            Column::ObjectLog,
+            .map(|position| (object, position).to_key());
+        let rows = self.handle.store().select(
+            stored::OBJECT_LOG,
             &KeyRange::all().from(&first).before(&end),
             Order::Descending,
             limit,
         );
-        Ok(rows
-            .map_err(store_error)?
-            .iter()
-            .filter_map(|(key, _)| stored::number_of(key))
-            .collect())
+        Ok(rows.map_err(store_error)?.into_iter().map(|((_, position), _)| position).collect())
     }
 
     fn items_of<'a>(
@@ -164,7 +161,8 @@ impl Log {
         object: Address,
         entry: &'a Entry,
     ) -> impl Iterator<Item = (u64, &'a Item)> + use<'a> {
-        let ordinals = stored::object_log(&self.reader(), &object, entry.signed.header.position);
+        let key = (object, entry.signed.header.position);
+        let ordinals = stored::OBJECT_LOG.get(self.reader(), key).unwrap_or_default();
         entry.numbered().filter(move |(ordinal, _)| ordinals.binary_search(ordinal).is_ok())
     }
 
@@ -180,11 +178,11 @@ impl Log {
     ) -> Option<OperationRecord> {
         let (reader, text) =
             (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
-        let (id, mut outcome) = stored::outcome_at(&reader, ordinal, item)?;
+        let (id, mut outcome) = stored::outcome_at(reader, ordinal, item)?;
         // `log` has the call's debug lines, `calls` its nested calls, and `due` the method and
         // arguments of a queued call.
         let Outputs { mut events, mut log, mut sent, calls, due, mut gas, awaited: _ } =
-            stored::outputs(&reader, &id);
+            stored::outputs(reader, &id);
         let (mut lane, mut credit, mut payer) = (None, None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {
             // The item ran at another object, which then called `object`. Show only that nested

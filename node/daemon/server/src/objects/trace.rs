@@ -159,7 +159,7 @@ impl Tracer {
                 if !is_to_object {
                     return credited.contains_key(&id.into()).then(Outcome::default);
                 }
-                let mut outcome = outcome(&node, operation_id(&node.committed(), id))?;
+                let mut outcome = outcome(&node, operation_id(node.committed(), id))?;
                 outcome.sent.truncate(steps_left);
                 steps_left = steps_left.saturating_sub(outcome.sent.len());
                 Some(outcome)
@@ -173,7 +173,7 @@ impl Tracer {
 /// Returns the id of the operation that the credit `id` has caused. If there is none, `id` is taken
 /// as an operation's id.
 pub(super) fn operation_id(reader: &dyn Reader, id: Hex32) -> OperationId {
-    stored::caused_by(reader, &id.into()).unwrap_or(OperationId(smt_types::Digest(id.0)))
+    stored::CAUSED.get(reader, id.into()).unwrap_or(OperationId(smt_types::Digest(id.0)))
 }
 
 fn settle(step: &mut TraceStep, outcome: Option<Outcome>, next: &mut Vec<SentStep>) {
@@ -189,8 +189,8 @@ fn settle(step: &mut TraceStep, outcome: Option<Outcome>, next: &mut Vec<SentSte
 }
 
 fn outcome(node: &Node, id: OperationId) -> Option<Outcome> {
-    let (ordinal, result) = stored::outcome(&node.committed(), &id)?;
-    let outputs = stored::outputs(&node.committed(), &id);
+    let (ordinal, result) = stored::OUTCOMES.get(node.committed(), id)?;
+    let outputs = stored::outputs(node.committed(), &id);
     let refusal = |(kind, text): (String, String)| Refusal { kind: kind.into(), text: text.into() };
     let cause = outputs.due.as_ref().and_then(|due| due.credit.as_ref());
     Some(Outcome {

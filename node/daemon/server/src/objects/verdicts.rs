@@ -105,7 +105,7 @@ impl Objects {
         let asked = self.node.ask(move |replica, disk| {
             let found = replica.finding(disk, call);
             // A failed read looks like a call that has not run.
-            if disk.has_failed() { Err(NoFinding::NotVoting) } else { found }
+            if disk.store().check_reads().is_err() { Err(NoFinding::NotVoting) } else { found }
         });
         let found = asked.await?.map_err(no_finding)?;
         let signed = HexBytes((found.finding, found.signature).to_bytes());

@@ -12,10 +12,9 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::stage::Stage;
 use smt_api::wire::Decimal;
-use smt_consensus::{Ledger as _, Reader as _, stored};
+use smt_consensus::{Ledger as _, stored};
 use smt_replica::history::HistoryReader;
 use smt_replica::watches::{Progress, Reached};
-use smt_store::Column;
 use smt_types::proof::Record;
 use smt_types::{Amount, Epoch, PaymentId, Seq, Slot};
 use std::collections::{BTreeMap, BTreeSet};
@@ -97,23 +96,23 @@ impl Accounts {
 
     /// Returns the epoch from which the account histories in the store are complete.
     pub(super) fn first_in_store(&self) -> Epoch {
-        self.node.first_in_store().max(stored::histories_since(&self.node.committed()))
+        self.node.first_in_store().max(stored::histories_since(self.node.committed()))
     }
 
     /// Looks up the payment that used `slot` in the payer's history. Each store read consumes one
     /// item of `reads`. Returns `None` if the history has no such payment, or if `reads` runs out.
     pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
-        let key = stored::paid_key(&slot.payer, self.last_paid_in(slot, reads)?, slot.seq);
+        let key = (slot.payer, self.last_paid_in(slot, reads)?, false, slot.seq.0);
         let reader = self.node.committed();
-        let value = reader.get(Column::History, &key)?;
-        HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
+        let row = stored::HISTORY.get(reader, key)?;
+        HistoryReader::new(reader).entry(key, row).map(|entry| entry.id)
     }
 
     /// Looks up a payment that a cut has voided at `slot`. It consumes `reads` like
     /// [`Accounts::paid_at`].
     pub(super) fn voided_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
         let reader = self.node.committed();
-        let voids = stored::voids_from(&reader, self.last_paid_in(slot, reads)?);
+        let voids = stored::voids_from(reader, self.last_paid_in(slot, reads)?);
         voids.zip(reads).find_map(|((id, void), _)| (void == *slot).then_some(id))
     }
 
@@ -121,7 +120,7 @@ impl Accounts {
     /// none. The result is `None` if the budget `reads` runs out.
     pub(super) fn last_paid_in(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<Epoch> {
         let high = self.node.handle.status().epoch.saturating_add(2);
-        self.seqs.last_paid_in(&self.node.committed(), slot, high, reads)
+        self.seqs.last_paid_in(self.node.committed(), slot, high, reads)
     }
 
     /// Waits until the histories include all decided cuts, which takes a fraction of a second at
@@ -164,7 +163,8 @@ impl Accounts {
         let reader = self.node.committed();
         let missing: Vec<PaymentId> =
             ids.into_iter().filter(|id| !found.contains_key(id)).collect();
-        let stored = missing.iter().filter_map(|id| Some((*id, stored::credited(&reader, id)?)));
+        let stored =
+            missing.iter().filter_map(|id| Some((*id, stored::CREDITED.get(reader, *id)?)));
         reading(missing.len(), || found.extend(stored));
         found
     }

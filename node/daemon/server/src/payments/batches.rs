@@ -22,7 +22,7 @@ impl BatchRecord {
     fn read(reader: &dyn Reader, digest: &Digest) -> Option<BatchRecord> {
         // Applied records are deleted together with their batch.
         let applied = stored::applied(reader, digest);
-        let (batch, _) = stored::batch(reader, digest)?;
+        let (batch, _) = stored::BATCHES.get(reader, *digest)?;
         Some(BatchRecord { batch, applied, tree: OnceLock::new() })
     }
 

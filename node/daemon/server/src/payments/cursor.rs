@@ -14,6 +14,7 @@
 
 use crate::node::Node;
 use smt_api::error::{ErrorKind, RpcError};
+use smt_consensus::stored::HistoryKey;
 use smt_types::genesis::Ancestor;
 use smt_types::{Address, Canonical as _, Digest, Epoch, Genesis, ShardAddress};
 use std::cmp::Ordering;
@@ -54,7 +55,12 @@ impl Position {
         [&self.epoch.to_be_bytes()[..], &[kind], &number.to_be_bytes()].concat()
     }
 
-    pub(super) fn at_end_of(bytes: &[u8]) -> Option<Position> {
+    /// Returns the position of a row in an account's history.
+    pub(super) fn of((_, epoch, is_received, number): HistoryKey) -> Position {
+        Position { epoch: epoch.0, place: (is_received.into(), number) }
+    }
+
+    fn at_end_of(bytes: &[u8]) -> Option<Position> {
         let (rest, number) = bytes.split_last_chunk()?;
         let (kind, rest) = rest.split_last()?;
         let epoch = u64::from_be_bytes(*rest.last_chunk()?);

@@ -22,7 +22,7 @@ use smt_archive::rows::time_text;
 use smt_consensus::stored;
 use smt_replica::history::{self, HistoryEntry, HistoryReader};
 use smt_replica::lineage::{Generation, Lineage};
-use smt_store::{Column, KeyRange, Order};
+use smt_store::{KeyRange, Order};
 use smt_types::{Address, Epoch, SnapshotHeader};
 
 /// The number of archive records after which a page ends early. Reading that many takes a few
@@ -84,9 +84,7 @@ impl Query {
             let decided = lineage.read(epoch).map_err(node::archive_error)?;
             let mut entries: Vec<_> = history::archived(&decided, &self.address)
                 .into_iter()
-                .filter_map(|(key, entry)| {
-                    Some((Position { epoch, ..Position::at_end_of(&key)? }, entry))
-                })
+                .map(|(key, entry)| (Position { epoch, ..Position::of(key) }, entry))
                 .filter(|(position, _)| self.after < *position && *position < self.before)
                 .collect();
             let end = match self.order {
@@ -218,7 +216,7 @@ impl Accounts {
 
     /// Returns the first epoch from which the store has all entries, and this node their headers.
     fn first_with_headers(&self) -> Epoch {
-        let thinned = stored::thinned(&self.node.committed());
+        let thinned = stored::thinned(self.node.committed());
         self.first_in_store().max(self.node.handle.past.first_complete(thinned))
     }
 
@@ -232,12 +230,14 @@ impl Accounts {
         let range = KeyRange::all().after(&key(after)).before(&key(own(query.before).max(after)));
         let store = self.node.handle.store();
         let rows =
-            store.scan(Column::History, &range, query.order, query.limit).map_err(store_error)?;
+            store.select(stored::HISTORY, &range, query.order, query.limit).map_err(store_error)?;
+        let last = rows.last().filter(|_| rows.len() == query.limit);
+        let stop = last.map(|(key, _)| Position::of(*key));
         let committed = self.node.committed();
-        let mut reader = HistoryReader::new(&committed);
+        let mut reader = HistoryReader::new(committed);
         let entries: Vec<_> = rows
-            .iter()
-            .filter_map(|(key, value)| Some((Position::at_end_of(key)?, reader.entry(key, value))))
+            .into_iter()
+            .map(|(key, row)| (Position::of(key), reader.entry(key, row)))
             .collect();
         // Pruning runs concurrently, so drop the entries of epochs that were deleted during the
         // read. Any other entry has to be there.
@@ -248,8 +248,6 @@ impl Accounts {
             .collect::<Option<_>>();
         let text = "this node's store lacks a payment of that history; use another endpoint";
         let entries = entries.ok_or_else(|| RpcError::new(ErrorKind::Internal, text))?;
-        let last = rows.last().filter(|_| rows.len() == query.limit);
-        let stop = last.and_then(|(key, _)| Position::at_end_of(key));
         // The archive supplies the deleted epochs. So a descending page must not stop within them,
         // and an ascending page stops no earlier than their end.
         let stop = match query.order {

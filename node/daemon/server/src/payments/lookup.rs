@@ -233,7 +233,7 @@ impl Lookup {
         let id: PaymentId = params.id.into();
         let asked = self
             .node
-            .ask(move |replica, disk| (replica.joined(disk, &id), stored::void(disk, &id)));
+            .ask(move |replica, disk| (replica.joined(disk, &id), stored::VOIDS.get(disk, id)));
         let (joined, void) = asked.await?;
         if let Some((slot, epoch)) = void {
             return self.prove_slot(slot, epoch).await;
@@ -254,7 +254,8 @@ impl Lookup {
                 "no cut has settled the payment's slot yet",
             ));
         };
-        let batch = tokio::task::block_in_place(|| stored::batch(&self.node.committed(), &batch));
+        let batch =
+            tokio::task::block_in_place(|| stored::BATCHES.get(self.node.committed(), batch));
         let slot = batch.and_then(|(batch, _)| Some(batch.payment(index)?.payment.slot()));
         self.prove_slot(slot.ok_or_else(no_seq_proof)?, taken).await
     }
@@ -265,7 +266,7 @@ impl Lookup {
         let header = &certified.header;
         let prove = || {
             let reader = self.node.committed();
-            let history = StoredHistory::new(&reader, header.epoch);
+            let history = StoredHistory::new(reader, header.epoch);
             let proof = SeqProof {
                 parts,
                 slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()?,
@@ -354,9 +355,9 @@ impl Lookup {
     ) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
         let reader = self.node.committed();
         let stored = ids.iter().filter_map(|id| {
-            let joined = stored::payment(&reader, id).map(Known::Joined);
+            let joined = stored::payment(reader, id).map(Known::Joined);
             let void = || {
-                stored::void_payment(&reader, id)
+                stored::void_payment(reader, id)
                     .map(|(signed, epoch)| Known::Void(signed.into(), epoch))
             };
             Some((*id, joined.or_else(void)?))
@@ -430,15 +431,15 @@ impl Lookup {
                 (signed.as_ref().clone(), None, Stage::Void, Some(*epoch))
             }
             Known::Joined((digest, index, epoch)) => {
-                let batch = &batches.get(&self.node.committed(), digest)?.batch;
+                let batch = &batches.get(self.node.committed(), digest)?.batch;
                 let signed = batch.payment(*index)?.clone();
                 let here = self.node.id().shard;
                 // An epoch whose header has been pruned counts as certified, because later headers
                 // build on it. `thinned` is the first epoch whose header is still kept.
                 let reader = self.node.committed();
                 let read = || {
-                    *epoch < stored::thinned(&reader)
-                        || stored::header(&reader, here, *epoch).is_some()
+                    *epoch < stored::thinned(reader)
+                        || stored::HEADERS.get(reader, (here, *epoch)).is_some()
                 };
                 let certified = *certified.entry(*epoch).or_insert_with(read);
                 let stage = match certified {
@@ -450,7 +451,7 @@ impl Lookup {
             }
         };
         let record = position.and_then(|(digest, index)| {
-            Some((digest, index, batches.get(&self.node.committed(), &digest)?))
+            Some((digest, index, batches.get(self.node.committed(), &digest)?))
         });
         let is_void = stage == Stage::Void;
         let reason = match known {

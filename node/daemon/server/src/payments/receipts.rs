@@ -77,7 +77,7 @@ impl Receipts {
     ) -> Result<Vec<Option<Option<(Digest, u16)>>>, RpcError> {
         let reader = self.node.committed();
         let stored = wanted.iter().map(|payment| {
-            stored::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index)))
+            stored::payment(reader, &payment.id).map(|(digest, index, _)| Some((digest, index)))
         });
         let mut positions: Vec<Option<Option<(Digest, u16)>>> =
             node::reading(wanted.len(), || stored.collect());
@@ -132,7 +132,7 @@ impl Receipts {
             let missing = || {
                 if self.node.first_kept() == Epoch(0) { not_yet(id) } else { self.node.unknown(id) }
             };
-            let record = batches.get(&self.node.committed(), &digest).ok_or_else(missing)?;
+            let record = batches.get(self.node.committed(), &digest).ok_or_else(missing)?;
             record.receipt(index, quorum).ok_or_else(|| not_yet(id))
         });
         // Let other tasks move off this thread, because a thousand receipts take a few milliseconds
@@ -238,11 +238,7 @@ impl Receipts {
         node::reading(finals.len(), || {
             for (payment, position) in finals {
                 match position.and_then(|position| {
-                    self.recent_batches.receipt(
-                        &self.node.committed(),
-                        position,
-                        self.node.quorum(),
-                    )
+                    self.recent_batches.receipt(self.node.committed(), position, self.node.quorum())
                 }) {
                     Some(receipt) => drop(receipts.insert(payment.id, receipt)),
                     None => lacking.push(payment),

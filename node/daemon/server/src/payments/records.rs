@@ -11,7 +11,6 @@ use smt_api::schema;
 use smt_api::wire::HexBytes;
 use smt_consensus::stored;
 use smt_ledger::history::{Body, SeqProof, StoredHistory};
-use smt_store::disk::Committed;
 use smt_types::log::position_of;
 use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::seat::MAX_HAND_OVERS;
@@ -127,11 +126,11 @@ impl Records {
 
     fn operation(&self, id: OperationId) -> Option<(Epoch, Record)> {
         let reader = self.node.committed();
-        let (ordinal, outcome) = stored::outcome(&reader, &id)?;
-        let (epoch, ..) = stored::log_cut(&reader, position_of(ordinal).0)?;
+        let (ordinal, outcome) = stored::OUTCOMES.get(reader, id)?;
+        let (epoch, ..) = stored::log_cut(reader, position_of(ordinal).0)?;
         Some((
             epoch,
-            Record::of_operation(id, ordinal, &outcome, &stored::outputs(&reader, &id).events),
+            Record::of_operation(id, ordinal, &outcome, &stored::outputs(reader, &id).events),
         ))
     }
 
@@ -175,8 +174,8 @@ impl Records {
         let (certified, parts) =
             self.node.at_certified(|replica| Some(replica.ledger().parts())).await.ok()?;
         let (header, signatures) = (certified.header, certified.signatures);
-        let reader = Committed(self.node.handle.store());
-        let slot = StoredHistory::new(&reader, header.epoch).extend(&archived.proof.slot)?;
+        let reader = &**self.node.handle.store();
+        let slot = StoredHistory::new(reader, header.epoch).extend(&archived.proof.slot)?;
         let (hand_overs, proof) = (self.hand_overs_before(&header), SeqProof { parts, slot });
         let receipt = HistoryReceipt { header, signatures, hand_overs, proof, ..archived.clone() };
         receipt.check_path().is_ok().then_some(receipt)
@@ -203,10 +202,10 @@ impl Records {
         // second.
         let prove = move || {
             let ((body, transactions), reader) =
-                (&*paths.transactions_of(epoch)?, Committed(handle.store()));
+                (&*paths.transactions_of(epoch)?, &**handle.store());
             let record = find(body)?;
             let slot = transactions
-                .prove_leaf(&record.key(), &StoredHistory::new(&reader, header.epoch))
+                .prove_leaf(&record.key(), &StoredHistory::new(reader, header.epoch))
                 .ok()?;
             // The proof has the same format as that of a payment's slot, hence the names `SeqProof`
             // and `slot`.

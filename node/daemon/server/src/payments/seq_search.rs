@@ -7,8 +7,7 @@
 
 use crate::lock;
 use smt_consensus::{Reader, stored};
-use smt_store::Column;
-use smt_types::{Address, Epoch, Seq, Slot};
+use smt_types::{Address, Epoch, Slot};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -43,11 +42,10 @@ impl SeqSearch {
             let (middle, reads_before) = (low.midpoint(high), reads.len());
             let (mut epoch, mut paid_in) = (self.skip(slot.payer, middle), None);
             while epoch < high && reads.next().is_some() {
-                let from = stored::paid_key(&slot.payer, Epoch(epoch), Seq(0));
-                let rows = reader.range(Column::History, &slot.payer.0, &from, 1);
-                let row = rows.first().and_then(|(key, _)| stored::read_history_key(key));
-                let Some((found, is_out, seq)) = row else { break };
-                if is_out {
+                let history = stored::HISTORY.scan(reader).under(slot.payer);
+                let mut keys = history.from((slot.payer, Epoch(epoch), false, 0)).limit(1).keys();
+                let Some((_, found, is_received, seq)) = keys.next() else { break };
+                if !is_received {
                     paid_in = (seq <= slot.seq.0).then_some(found.0);
                     break;
                 }
@@ -87,6 +85,9 @@ impl SeqSearch {
 mod tests {
     use super::*;
     use crate::payments::accounts::HISTORY_READS_MAX;
+    use smt_consensus::stored::Key as _;
+    use smt_consensus::{Column, Unreadable};
+    use smt_types::Seq;
     use std::collections::BTreeSet;
 
     /// The keys of one account's history.
@@ -100,13 +101,17 @@ mod tests {
         fn range(&self, _: Column, _: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
             self.0.range(from.to_vec()..).take(limit).map(|key| (key.clone(), Vec::new())).collect()
         }
+
+        fn unreadable(&self, row: Unreadable) {
+            panic!("{row}");
+        }
     }
 
     #[test]
     fn repeated_searches_get_past_a_strangers_payments() {
         let (payer, paid) = (Address([1; 32]), [(0, 7), (1, 90_000), (2, 90_001)]);
-        let received = (1..100_000).map(|epoch| stored::received_key(&payer, Epoch(epoch), 0));
-        let made = paid.map(|(seq, epoch)| stored::paid_key(&payer, Epoch(epoch), Seq(seq)));
+        let received = (1..100_000).map(|epoch| (payer, Epoch(epoch), true, 0u64).to_key());
+        let made = paid.map(|(seq, epoch)| (payer, Epoch(epoch), false, seq).to_key());
         let (history, search) = (History(received.chain(made).collect()), SeqSearch::default());
         let find = |seq, high| {
             let slot = Slot { payer, seq: Seq(seq) };

@@ -11,7 +11,6 @@ use smt_replica::ingress::Forwarded;
 use smt_replica::job::Job;
 use smt_replica::sync::{Answer, Ask};
 use smt_replica::{ReplicaHandle, stream};
-use smt_store::disk::Committed;
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Epoch};
 use std::collections::HashMap;
@@ -123,7 +122,7 @@ impl StateServer {
 async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
     let mut headers = handle.events.headers();
     let is_certified =
-        || stored::header(&Committed(handle.store()), handle.node().shard, epoch).is_some();
+        || stored::HEADERS.get(&**handle.store(), (handle.node().shard, epoch)).is_some();
     while handle.status().epoch <= epoch.0 && !is_certified() {
         // Check again after any header, and also if the receiver has lagged and missed some.
         drop(headers.recv().await);
@@ -133,15 +132,15 @@ async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
 /// Builds the answer to `ask`. Only requests for the state need the core thread, and the result is
 /// `None` if that thread does not answer.
 async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
-    let (reader, here) = (Committed(handle.store()), handle.node().shard);
+    let (reader, here) = (&**handle.store(), handle.node().shard);
     match ask {
         // A follower cannot send protocol messages, so it wraps its queries, such as for a missing
         // batch, in this request.
         Ask::Follow(ask) => Some(Answer::Messages(block_in_place(|| {
-            follow::answer(&reader, here, clock.now(), &ask)
+            follow::answer(reader, here, clock.now(), &ask)
         }))),
         Ask::Cuts(from) => Some(block_in_place(|| {
-            stream::answer(&reader, here, Epoch(handle.status().epoch), from)
+            stream::answer(reader, here, Epoch(handle.status().epoch), from)
         })),
         Ask::Segment(span, offset) => Some(
             block_in_place(|| handle.lineage.serve(span, offset))

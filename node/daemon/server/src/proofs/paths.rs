@@ -157,11 +157,11 @@ impl Paths {
         })?;
         let path = || {
             let reader = self.node.committed();
-            let (batch, _) = stored::batch(&reader, &batch)?;
+            let (batch, _) = stored::BATCHES.get(reader, batch)?;
             let payment = batch.payment(index)?;
             let (_, transactions) = &*self.transactions_of(epoch)?;
             let proof = transactions
-                .prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven))
+                .prove(&payment.payment.slot(), &StoredHistory::new(reader, proven))
                 .ok()?;
             let path = light::payment(&place, &parts, payment, &proof)?;
             // Verify the path before returning it, because the store may lack some of the epoch's
@@ -188,7 +188,7 @@ impl Paths {
         if let Some(kept) = last.as_ref().filter(|kept| kept.1.epoch() == epoch) {
             return Some(kept.clone());
         }
-        let body = Body::stored(epoch, &self.node.committed())?;
+        let body = Body::stored(epoch, self.node.committed())?;
         let found = body.transactions(epoch).map(|transactions| Arc::new((body, transactions)))?;
         *last = Some(found.clone());
         Some(found)

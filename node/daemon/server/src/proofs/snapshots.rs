@@ -169,10 +169,10 @@ impl Snapshots {
         }
         let reader = self.node.committed();
         // `from` returns the first stored header at or after an epoch.
-        let from = |epoch: u64| stored::headers(&reader, shard, Epoch(epoch), 1).pop();
+        let from = |epoch: u64| stored::headers(reader, shard, Epoch(epoch), 1).pop();
         let end_us = self.node.handle.folded().end_us(round);
         let is_own = shard == self.node.id().shard;
-        let newest = || stored::newest_of(&reader, shard).map_or(0, |epoch| epoch.0);
+        let newest = || stored::newest_of(reader, shard).map_or(0, |epoch| epoch.0);
         // Timestamps increase with epochs, so a binary search finds the header.
         let (mut found, mut first, mut last) =
             (None, 0, if is_own { self.node.handle.status().epoch } else { newest() });
@@ -510,7 +510,7 @@ impl Snapshots {
         let is_own = shard == self.node.id().shard;
         let newest = self.node.handle.status().epoch;
         // Epochs before `thinned` have lost their headers.
-        let first = self.node.first_in_store().max(stored::thinned(&self.node.committed()));
+        let first = self.node.first_in_store().max(stored::thinned(self.node.committed()));
         let certified = match (&params.epoch, &params.round) {
             (Some(epoch), _) => self.node.certified(shard, Epoch(epoch.0)),
             (None, Some(round)) => self.snapshot_of_round(shard, round.0),
@@ -518,7 +518,7 @@ impl Snapshots {
             (None, None) if is_own => (newest.saturating_sub(8)..=newest)
                 .rev()
                 .find_map(|epoch| self.node.certified(shard, Epoch(epoch))),
-            (None, None) => stored::newest_of(&self.node.committed(), shard)
+            (None, None) => stored::newest_of(self.node.committed(), shard)
                 .and_then(|epoch| self.node.certified(shard, epoch)),
         };
         let is_deleted = is_own && params.epoch.is_some_and(|epoch| epoch.0 < first.0);
@@ -578,7 +578,7 @@ impl Snapshots {
             ));
         }
         let link = tokio::task::block_in_place(|| {
-            light::link(&StoredHistory::new(&self.node.committed(), to), &succession, from)
+            light::link(&StoredHistory::new(self.node.committed(), to), &succession, from)
         });
         let missing = || {
             RpcError::new(

@@ -277,7 +277,7 @@ impl ProofStore {
             return if seen.header == *header { Ok(()) } else { contradicts() };
         }
         // A shard's clocks and counters only grow, so they must not exceed those of a later header.
-        match stored::headers(&self.node.committed(), shard, epoch, 1)
+        match stored::headers(self.node.committed(), shard, epoch, 1)
             .pop()
             .map(|certified| certified.header)
         {
@@ -340,7 +340,7 @@ impl ProofStore {
         }
         let epoch_us = u64::from(self.node.view.genesis.epoch_ms).saturating_mul(1_000);
         let silence_us = epoch_us.saturating_mul(SILENT_EPOCHS).max(SILENCE_US_MIN);
-        let newest = stored::newest_of(&self.node.committed(), shard)
+        let newest = stored::newest_of(self.node.committed(), shard)
             .and_then(|epoch| self.node.certified(shard, epoch));
         newest.is_some_and(|newest| {
             self.node.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us

@@ -209,7 +209,7 @@ impl Monitor {
         let newest = self.node.handle.events.recent.payments().newest();
         let (mut batches, hrp) = (Batches::default(), self.node.view.hrp());
         let payments = newest.into_iter().filter_map(|timed| {
-            let batch = &batches.get(&self.node.committed(), &timed.batch)?.batch;
+            let batch = &batches.get(self.node.committed(), &timed.batch)?.batch;
             let payment = &batch.payment(timed.index)?.payment;
             Some(RecentPayment {
                 id: payment.id().into(),
@@ -231,8 +231,9 @@ impl Monitor {
         let Some(position) = self.lookup.transaction(&params.id.into()).await?.batch else {
             return Ok(Timing::default());
         };
-        let stored =
-            block_in_place(|| stored::batch(&self.node.committed(), &Digest(position.header.0)));
+        let stored = block_in_place(|| {
+            stored::BATCHES.get(self.node.committed(), Digest(position.header.0))
+        });
         let (batch, _) = stored.ok_or_else(|| {
             RpcError::new(ErrorKind::Pruned, "the payment's batch was deleted here")
         })?;

@@ -8,14 +8,14 @@ use smt_api::schema::{self, Change, OwnApproval, Seat, SeatCandidate, Seats};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_base::output::chain;
 use smt_consensus::Replica;
+use smt_consensus::stored;
 use smt_ledger::ShardLedger;
 use smt_replica::seat::SeatService;
 use smt_replica::start;
 use smt_store::StoreContext;
-use smt_store::{Column, KeyRange, Order};
-use smt_types::evidence::Evidence;
+use smt_store::{KeyRange, Order};
 use smt_types::message::NodeId;
-use smt_types::{Canonical as _, Digest, Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
+use smt_types::{Canonical as _, Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -113,21 +113,14 @@ impl Committee {
             .node
             .handle
             .store()
-            .scan(Column::Evidence, &KeyRange::all(), Order::Descending, 1000)
+            .select(stored::EVIDENCE, &KeyRange::all(), Order::Descending, 1000)
             .map_err(store_error)?;
-        let records = rows.iter().filter_map(|(key, value)| {
-            let (evidence, replica) = <(Evidence, ReplicaIndex)>::from_bytes(
-                value,
-                smt_types::message::MAX_MESSAGE_BYTES,
-            )
-            .ok()?;
-            Some(schema::EvidenceRecord {
-                id: Digest(<[u8; 32]>::try_from(key.as_slice()).ok()?).into(),
-                kind: evidence.kind().to_owned(),
-                shard: self.node.id().shard.into(),
-                replica: replica.0,
-                record: HexBytes(evidence.to_bytes()),
-            })
+        let records = rows.into_iter().map(|(id, (evidence, replica))| schema::EvidenceRecord {
+            id: id.into(),
+            kind: evidence.kind().to_owned(),
+            shard: self.node.id().shard.into(),
+            replica: replica.0,
+            record: HexBytes(evidence.to_bytes()),
         });
         Ok(schema::Evidence { records: records.collect() })
     }

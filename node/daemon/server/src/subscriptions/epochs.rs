@@ -126,7 +126,7 @@ async fn deliver(
         let stored = if expected {
             Vec::new()
         } else {
-            stored::headers(&node.committed(), shard, Epoch(before), PAGE)
+            stored::headers(node.committed(), shard, Epoch(before), PAGE)
         };
         let is_last = stored.len() < PAGE;
         let mut known: Vec<EpochEvent> = stored.iter().map(event_of).collect();

@@ -74,9 +74,9 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         );
         if retained > 0 && pass.is_multiple_of(PASSES_PER_SAVE) {
             disk.push([written.write()]);
-        } else if pass == 0 && Written::is_stored(&disk) {
+        } else if pass == 0 && stored::WRITTEN.has(&disk, ()) {
             // All epochs are kept now, so delete the counts that an earlier run has saved.
-            disk.push([Written::delete()]);
+            disk.push([stored::WRITTEN.delete(())]);
         }
         let mut rows = 0usize;
         while let deleted @ 1.. = block_in_place(|| slice(&mut disk, &mut pruner, &horizon))? {
@@ -127,11 +127,6 @@ fn spare_needed_epochs(
 /// [`StoreError`]. Nothing is deleted then.
 pub fn slice(disk: &mut Disk, pruner: &mut Pruner, horizon: &Horizon) -> Result<usize, StoreError> {
     let writes = pruner.next(disk, horizon);
-    // Delete nothing after a failed read. An unreadable row looks like a missing one, so the pruner
-    // may have drawn wrong conclusions about related rows.
-    if let Some(failure) = disk.failure() {
-        return Err(failure);
-    }
     let rows = writes.len();
     disk.push(writes);
     if !disk.commit_if(|disk| pruner.is_current(disk))? {

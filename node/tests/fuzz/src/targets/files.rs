@@ -154,7 +154,7 @@ pub(crate) fn store_rows(bytes: &[u8]) -> Answer {
     let mut store: Store = state.store.clone();
     store.write(&[row]);
     let ledger = ShardLedger::open(state.node.shard, &store).map_err(text)?;
-    let header = stored::own_header(&store, ledger.epoch()).map(|stored| stored.header.state);
+    let header = stored::OWN_HEADERS.get(&store, ledger.epoch()).map(|stored| stored.header.state);
     if ledger.epoch() == Epoch(0) || header != Some(ledger.state_root()) {
         return Err("the accounts are not those of the header".to_owned());
     }
