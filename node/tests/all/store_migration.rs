@@ -122,7 +122,7 @@ fn examining_an_old_store_reads_it_converted_and_changes_nothing() {
 fn a_store_that_changes_its_owner_is_still_converted() {
     let [moved, plain] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     [&moved, &plain].iter().for_each(|dir| create_old(dir.path(), &parse(VERSION_1)));
-    Store::transfer(moved.path(), IDENTITY, b"a seat").unwrap();
+    Store::transfer(moved.path(), &context(), [IDENTITY, b"a seat"]).unwrap();
     let store = Store::open(moved.path(), &context(), b"a seat").unwrap();
     assert!(rows_of(&store) == rows_of(&open(plain.path()).unwrap()));
 }
@@ -133,11 +133,23 @@ fn a_store_from_before_the_first_release_is_refused_untouched() {
     create_old(dir.path(), &parse(UNRELEASED));
     let before = files(dir.path());
     let examined = Store::examine(dir.path(), &context()).map(drop);
-    for error in [open(dir.path()).map(drop), examined].map(Result::unwrap_err) {
+    let moved = Store::transfer(dir.path(), &context(), [IDENTITY, b"a seat"]);
+    let foreign = Store::open(dir.path(), &context(), b"another network").map(drop);
+    for error in [open(dir.path()).map(drop), examined, moved, foreign].map(Result::unwrap_err) {
         let text = error.to_string();
         assert!(text.contains("before release 0.1.0") && text.contains("--from"), "{text}");
     }
     assert!(files(dir.path()) == before);
+}
+
+#[test]
+fn a_damaged_store_of_version_1_is_not_called_unreleased() {
+    for damaged in [Column::Cut, Column::Report, Column::Prepared] {
+        let (dir, mut rows) = (tempfile::tempdir().unwrap(), parse(VERSION_1));
+        rows.iter_mut().filter(|row| row.0 == damaged).for_each(|row| row.2.truncate(9));
+        create_old(dir.path(), &rows);
+        assert_eq!(rows_of(&open(dir.path()).unwrap()).len(), rows.len());
+    }
 }
 
 /// Without `STORE_DIR`, it does nothing.

@@ -243,7 +243,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         // A node with new keys runs as a follower until it gets its seat, so it may take over a
         // follower's store. That is safe, because a follower has signed nothing.
         let follower = self::identity(from.genesis_hash, NodeId::follower(node.shard));
-        Store::transfer(&from.dir, &follower, &identity).map_err(store_error)?;
+        Store::transfer(&from.dir, context, [&follower, &identity]).map_err(store_error)?;
     }
     let store = Arc::new(Store::open(&from.dir, context, &identity).map_err(store_error)?);
     let mut disk = Disk::new(store.clone());

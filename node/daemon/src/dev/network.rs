@@ -22,6 +22,7 @@ use smt_replica::start::{self, Opened, StartError, StartReplica};
 use smt_server::faucet::{Faucet, Purse};
 use smt_server::http::server::{self, BindError, Listener};
 use smt_server::member::{Front, Member, MemberError, params};
+use smt_store::StoreError::{Unreleased, Version};
 use smt_store::{Store, StoreContext};
 use smt_types::address::Hrp;
 use smt_types::message::NodeId;
@@ -309,6 +310,10 @@ impl DevNetwork {
                 .collect();
             let joined = threads.into_iter().map(|(node, thread)| match thread.join() {
                 Ok(Ok(opened)) => Ok((node, opened)),
+                // A store of another release is sound, so do not advise deleting it.
+                Ok(Err(error @ StartError::Store { source: Version(_) | Unreleased(_), .. })) => {
+                    Err(error.into())
+                }
                 Ok(Err(source)) if self.state.is_resumed() && nodes.len() > 1 => {
                     Err(DevError::Damaged {
                         node,

@@ -55,20 +55,19 @@ fn record_finding(findings: &mut Vec<Finding>, part: &'static str, outcome: Step
 /// each step. Damage is reported as a finding, not as an error.
 ///
 /// # Errors
-/// The genesis file cannot be read, or a node is using the store.
+/// The genesis file cannot be read, or the store cannot be opened for another reason than damage.
 pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
     let (network, genesis_hash) =
         network_of(&read_genesis(genesis)?).context("the genesis file")?;
     let mut findings = Vec::new();
     let examined = match Store::examine(state, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 4)) {
         Ok(examined) => examined,
-        Err(error @ (StoreError::Locked { .. } | StoreError::Missing { .. })) => {
-            return Err(error.into());
-        }
-        Err(error) => {
+        Err(error @ StoreError::Corrupt { .. }) => {
             record_finding(&mut findings, "store", Err(format_error(&error)));
             return Ok(findings);
         }
+        // An operator treats a store with a bad finding as lost, so only damage is one.
+        Err(error) => return Err(error.into()),
     };
     let Examined { store, identity, tear } = examined;
     let owner = owner(&identity, &network, &genesis_hash);

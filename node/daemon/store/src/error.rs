@@ -57,17 +57,11 @@ pub enum StoreError {
     },
     /// A commit from before the first release has written the store.
     #[error(
-        "store {} is from a version before release 0.1.0, whose signed bytes differ ({row}). It is \
+        "store {0} is from a version before release 0.1.0, whose signed bytes differ. It is \
          unchanged. To keep its money and objects, export it with the program that has written it, \
-         and pass the exports to `smt-node genesis build --from`, as the changelog describes",
-        dir.display()
+         and pass the exports to `smt-node genesis build --from`, as the changelog describes"
     )]
-    Unreleased {
-        /// The store's directory.
-        dir: PathBuf,
-        /// The row that shows it.
-        row: smt_consensus::Unreadable,
-    },
+    Unreleased(PathBuf),
     /// A row could not be read or decoded. The store accepts no further writes.
     #[error("store {} accepts no writes, because a read has failed: {cause}", dir.display())]
     Unreadable {

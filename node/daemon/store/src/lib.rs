@@ -130,6 +130,7 @@ impl Store {
     /// damage, [`StoreError::Io`] and [`StoreError::Database`] for other failures.
     pub fn open(dir: &Path, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {
         let lock = LockFile::acquire(dir)?;
+        migration::refuse_unreleased(dir, context)?;
         let header = match files::read_header(dir, identity)? {
             Some(header) => header,
             None => files::create(dir, identity, |db_dir| {
@@ -141,7 +142,6 @@ impl Store {
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
         wal::check(dir, &db_dir, &header.secret)?;
-        migration::refuse_unreleased(dir, context, &header)?;
         copy::clear(dir)?;
         let opened = DB::open(&context.options(false), &db_dir);
         let opened = opened.and_then(|db| db.set_options(&context::OPEN_OPTIONS).map(|()| db));
@@ -176,8 +176,13 @@ impl Store {
     ///
     /// # Errors
     /// As [`Store::open`].
-    pub fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreError> {
+    pub fn transfer(
+        dir: &Path,
+        context: &StoreContext,
+        [from, to]: [&[u8]; 2],
+    ) -> Result<(), StoreError> {
         let _lock = LockFile::acquire(dir)?;
+        migration::refuse_unreleased(dir, context)?;
         files::transfer(dir, from, to)
     }
 
@@ -201,14 +206,15 @@ impl Store {
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
         let tear = wal::inspect(dir, &db_dir, &header.secret)?;
-        migration::refuse_unreleased(dir, context, &header)?;
+        migration::refuse_unreleased(dir, context)?;
         let (identity, mut options) = (header.identity.clone(), context.options(false));
         if header.rows == FORMAT_VERSION {
             let opened = DB::open_for_read_only(&options, &db_dir, false);
             return Ok(Examined { store: Store::new(dir, opened, &header, lock)?, identity, tear });
         }
-        let scratch = migration::scratch_copy(&db_dir)
-            .map_err(|source| StoreError::io("make a temporary copy of", &db_dir, source))?;
+        let scratch = migration::scratch_copy(&db_dir).map_err(|source| {
+            StoreError::io("copy the store into", &std::env::temp_dir(), source)
+        })?;
         // A compaction would rewrite the linked files into the temporary directory.
         options.set_disable_auto_compactions(true);
         let mut store = Store::new(dir, DB::open(&options, scratch.path()), &header, lock)?;

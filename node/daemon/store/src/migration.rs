@@ -11,8 +11,8 @@
 
 use crate::files::{self, FORMAT_VERSION, Header};
 use crate::{Column, Durability, KeyRange, Order, Store, StoreContext, StoreError, WriteSet};
-use rocksdb::DB;
-use smt_consensus::stored::{AnyRows, CUTS, REPORTS};
+use rocksdb::{DB, Direction, IteratorMode};
+use smt_consensus::stored::{AnyRows, CUTS, PREPARED, REPORTS};
 use std::ops::ControlFlow;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
@@ -116,35 +116,26 @@ impl Store {
 }
 
 /// Refuses a store from before the first release, without changing it. Such a store claims version
-/// 1 too, but its cuts and reports have another form.
-pub(super) fn refuse_unreleased(
-    dir: &Path,
-    context: &StoreContext,
-    header: &Header,
-) -> Result<(), StoreError> {
-    if header.version > 1 {
-        return Ok(());
-    }
-    let db = DB::open_for_read_only(&context.options(false), files::db_dir(dir), false)
-        .map_err(|source| StoreError::reading(dir, "open the database", source))?;
-    for rows in [CUTS as &dyn AnyRows, REPORTS] {
-        let mut newest = db.raw_iterator();
-        newest.seek_for_prev(KeyRange::all().bounds(rows.column()).1);
-        if let Some(([tag, key @ ..], value)) = newest.item()
-            && *tag == rows.column() as u8
-            && let Err(row) = rows.decode(key, value)
-        {
-            return Err(StoreError::Unreleased { dir: dir.to_path_buf(), row });
-        }
-    }
-    Ok(())
+/// 1 too, but its cuts and reports have another form. If only a few have, or the database does not
+/// open, the store is damaged, which the caller finds out later.
+pub(super) fn refuse_unreleased(dir: &Path, context: &StoreContext) -> Result<(), StoreError> {
+    let is_first = files::read_version(dir)?.is_some_and(|header| header.version == 1);
+    let open = || DB::open_for_read_only(&context.options(false), files::db_dir(dir), false).ok();
+    let Some(db) = is_first.then(open).flatten() else { return Ok(()) };
+    let sample = [CUTS as &dyn AnyRows, REPORTS, PREPARED].into_iter().flat_map(|rows| {
+        let tag = [rows.column() as u8];
+        let found = db.iterator(IteratorMode::From(&tag, Direction::Forward)).map_while(Result::ok);
+        found.map_while(move |row| Some(rows.decode(row.0.strip_prefix(&tag)?, &row.1))).take(8)
+    });
+    let (sound, other): (Vec<_>, Vec<_>) = sample.partition(Result::is_ok);
+    if other.len() > sound.len() { Err(StoreError::Unreleased(dir.to_owned())) } else { Ok(()) }
 }
 
 /// Returns a temporary copy of the database in `db_dir`, which can be converted for a reader that
 /// must not change the store. RocksDB never modifies table and blob files, so those are only linked.
 pub(super) fn scratch_copy(db_dir: &Path) -> io::Result<TempDir> {
-    let scratch =
-        tempfile::Builder::new().permissions(PermissionsExt::from_mode(0o700)).tempdir()?;
+    let private = PermissionsExt::from_mode(0o700);
+    let scratch = tempfile::Builder::new().prefix("smt-store-").permissions(private).tempdir()?;
     for file in fs::read_dir(db_dir.canonicalize()?)? {
         let file = file?;
         let (path, copy) = (file.path(), scratch.path().join(file.file_name()));
