@@ -323,6 +323,14 @@ fn an_old_archive_is_refused_untouched_with_its_cause() {
         assert!(text.contains("genesis build --from") && !text.contains("damaged"), "{text}");
         assert!(files(&old.path("archive")) == before, "{line} has changed the archive");
     }
+
+    // The indexes are only caches, so a copy may lack them.
+    for index in files(&old.path("archive")).keys().filter(|path| path.ends_with("index.json")) {
+        fs::remove_file(index).unwrap();
+    }
+    let before = files(&old.path("archive"));
+    old.refuses("archive verify archive --set-aside --genesis-hash $first", CAUSE);
+    assert!(files(&old.path("archive")) == before);
 }
 
 #[test]

@@ -16,9 +16,10 @@ use crate::span::Span;
 use crate::trust::Trust;
 use smt_base::durable::{self, TEMPORARY};
 use smt_base::lock;
+use smt_base::version::Format;
 use smt_types::{Canonical as _, DecodeError, Genesis};
 use std::collections::VecDeque;
-use std::fs::{self, DirBuilder, Permissions};
+use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{self, ErrorKind, Read, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
@@ -433,7 +434,7 @@ impl Folder {
                 deleted = deleted.saturating_add(1);
             }
             for epoch in old.checkpoints.range(..start.saturating_sub(1)) {
-                remove(&self.path(&checkpoint_name(*epoch)))?;
+                remove(&self.path(&checkpoint_name(*epoch)), Format::new("checkpoint", 1))?;
                 listing.checkpoints.remove(epoch);
                 deleted = deleted.saturating_add(1);
             }
@@ -460,9 +461,9 @@ impl Folder {
             |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok()?.elapsed().ok();
         let temporary =
             names.iter().filter(|name| name.starts_with(TEMPORARY)).map(|name| self.path(name));
-        temporary
-            .filter(|path| age(path) > Some(ABANDONED_AGE))
-            .try_for_each(|path| remove(&path).map_err(ArchiveError::file(&path)))
+        temporary.filter(|path| age(path) > Some(ABANDONED_AGE)).try_for_each(|path| {
+            unless_gone(fs::remove_file(&path)).map_err(ArchiveError::file(&path))
+        })
     }
 
     fn update_and_publish(
@@ -479,7 +480,8 @@ impl Folder {
     }
 
     fn delete(&self, listing: &mut Listing, span: Span) -> io::Result<()> {
-        remove(&self.path(&segment_name(span))).map(|()| listing.set(span, false))
+        remove(&self.path(&segment_name(span)), Format::new("segment", 1))
+            .map(|()| listing.set(span, false))
     }
 
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
@@ -533,8 +535,12 @@ impl std::fmt::Display for Folder {
     }
 }
 
-/// Deletes a file, unless another process has done that already.
-fn remove(path: &Path) -> io::Result<()> {
+/// Deletes a file, unless another process has done that already. It fails for a file of a later
+/// version.
+fn remove(path: &Path, format: Format) -> io::Result<()> {
+    let mut line = Vec::new();
+    unless_gone(File::open(path).and_then(|file| file.take(32).read_to_end(&mut line).map(drop)))?;
+    format.check(path, &line).map_err(io::Error::other)?;
     unless_gone(fs::remove_file(path))
 }
 

@@ -73,7 +73,7 @@ impl Frame {
         if is_exact { Ok(value) } else { Err(UNDECODABLE) }
     }
 
-    fn content(&self) -> &[u8] {
+    pub(crate) fn content(&self) -> &[u8] {
         self.0.get(LENGTH_BYTES..).unwrap_or_default()
     }
 

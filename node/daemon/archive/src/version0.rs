@@ -2,8 +2,9 @@
 //! converted](smt_genesis::restart::version0). Its files state version 1, like those of a release.
 
 use crate::error::{ArchiveError, Flaw};
-use crate::listing::INDEX;
-use std::path::Path;
+use crate::{Folder, frame::Frame, listing::INDEX};
+use flate2::bufread::DeflateDecoder;
+use std::{io::Read as _, path::Path};
 
 /// Refuses the archive at `root` if it is of version 0. It changes no file.
 ///
@@ -19,4 +20,14 @@ pub fn refuse(root: &Path) -> Result<(), ArchiveError> {
 pub(crate) fn refuse_index(bytes: &[u8], origin: impl ToString) -> Result<(), ArchiveError> {
     let index: serde_json::Value = serde_json::from_slice(bytes).unwrap_or_default();
     index.get("windows").map_or(Ok(()), |_| Err(ArchiveError::invalid(origin)(Flaw::Unreleased)))
+}
+
+/// Returns whether an epoch, whose body does not verify, has a payment of version 0. That tells an
+/// old archive without its index from a damaged one.
+pub fn has_old_body(folder: &Folder, epoch: u64) -> bool {
+    let frame = folder.segment_of(epoch).and_then(|segment| segment.frame(epoch)).ok().flatten();
+    let mut plain = Vec::new();
+    let read =
+        |frame: Frame| DeflateDecoder::new(frame.content()).take(4096).read_to_end(&mut plain);
+    frame.map(read).is_some() && smt_genesis::restart::version0::has_old_payment(&plain)
 }

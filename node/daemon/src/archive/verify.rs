@@ -7,7 +7,7 @@ use anyhow::ensure;
 use blake3::Hasher;
 use smt_archive::balances::Balances;
 use smt_archive::listing::{INDEX, INDEX_FORMAT, Listing, checkpoint_name, segment_name};
-use smt_archive::{ArchiveError, Flaw, Folder, Span};
+use smt_archive::{ArchiveError, Flaw, Folder, Span, version0::has_old_body};
 use smt_base::output::{chain, say};
 use smt_base::version::{Format, FormatError, cached, optional};
 use std::collections::BTreeMap;
@@ -186,6 +186,9 @@ impl Run {
         let Err(error) = outcome else { return Ok(()) };
         self.problems = self.problems.saturating_add(1);
         let remedy = match error {
+            ArchiveError::Invalid { flaw: Flaw::Body(at), .. } if has_old_body(folder, at) => {
+                return Err(folder.invalid()(Flaw::Unreleased).into());
+            }
             ArchiveError::Invalid { flaw: Flaw::Restarted, .. } => "",
             ArchiveError::Invalid { .. } if self.set_aside => {
                 folder.set_aside(name).map(|()| ". It is set aside")?
