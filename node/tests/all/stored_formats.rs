@@ -316,6 +316,7 @@ fn requests_and_approvals_keep_version_1() {
     request.create(&samples.path("again.request")).unwrap();
     samples.reproduces("next.request", "again.request");
 
+    samples.write(format!("{APPROVAL}.bak"), samples.bytes(APPROVAL));
     let [approval] = &Approvals::of(&samples.path("state")).read().unwrap()[..] else { panic!() };
     assert_eq!(Name::from(&approval.change), Name::Seat(request.fingerprint()));
     assert_eq!(approval.lapses.0 / 100, 864);
@@ -556,6 +557,10 @@ fn later_versions_in_an_archive_are_refused_and_not_set_aside() {
     let checkpoint = "archive/0/accounts/0000000005.accounts";
     samples.write(checkpoint, samples.bytes("checkpoint"));
     samples.refuses_later(checkpoint, verify);
+
+    for name in [SEGMENT, checkpoint] {
+        samples.refuses_later(name, || samples.folder()?.keep_from(11).map_err(text));
+    }
 }
 
 #[test]

@@ -72,6 +72,8 @@ pub struct Status {
     pub has_lost_seat: bool,
     /// Why the archive cannot be written, if the last attempt has failed.
     pub archive_error: Option<String>,
+    /// Why the operator's approvals cannot be read, if the last attempt has failed.
+    pub approvals_error: Option<String>,
     /// A description of the progress while the state is being fetched.
     pub syncing: Option<String>,
     /// The percentage of the state that has arrived. It is meaningful only while `syncing` reports

@@ -113,14 +113,16 @@ impl Approvals {
         }
     }
 
-    /// Reads all approvals, ordered by when they expire.
+    /// Reads all approvals, ordered by when they expire. A file with an extension, such as a backup,
+    /// is none.
     ///
     /// # Errors
     /// A file cannot be read, or its name does not match its content.
     pub fn read(&self) -> Result<Vec<Approval>, FormatError> {
         let unlisted = |source| FormatError::Read("approvals in", self.dir.clone(), source);
         let mut all = Vec::new();
-        for file in durable::list(&self.dir).map_err(unlisted)? {
+        let files = durable::list(&self.dir).map_err(unlisted)?;
+        for file in files.into_iter().filter(|file| file.extension().is_none()) {
             // The node or a command may have deleted the file since it was listed.
             let Some(bytes) = optional(FORMAT.read(&file))? else { continue };
             let approval = Approval::from_bytes(&bytes, bytes.len()).ok();

@@ -12,6 +12,7 @@ use super::request::Fingerprint;
 use crate::ReplicaHandle;
 use crate::job::Job;
 use crate::peers::NetworkView;
+use smt_base::output::chain;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_types::message::NodeId;
 use smt_types::seat::MAX_APPROVALS;
@@ -40,8 +41,6 @@ pub struct SeatService {
 struct Known {
     candidates: Candidates,
     approvals: Vec<ApprovalStatus>,
-    /// Why the approvals could not be read the last time, so that it is logged only once.
-    problem: Option<String>,
 }
 
 impl SeatService {
@@ -75,7 +74,7 @@ impl SeatService {
             return;
         }
         let behind = self.handle.status().epoch.saturating_sub(progress.decided.0);
-        let Known { candidates, approvals, .. } = &mut *self.known();
+        let Known { candidates, approvals } = &mut *self.known();
         let is_approved = |key: &PublicKey| {
             approvals
                 .iter()
@@ -123,10 +122,13 @@ impl SeatService {
         decided: Epoch,
     ) {
         let mut statuses: Vec<ApprovalStatus> = Vec::new();
-        let read = folder.read().map_err(|error| smt_base::output::chain(&error));
-        let before = std::mem::replace(&mut self.known().problem, read.as_ref().err().cloned());
-        if let Some(problem) = read.as_ref().err().filter(|now| before.as_ref() != Some(now)) {
-            error!("{problem}. Until that is mended, this replica approves no change");
+        let read = folder.read();
+        let problem = read.as_ref().err().map(|error| {
+            format!("{}. Until that is mended, this replica approves no change", chain(error))
+        });
+        if problem != self.handle.status().approvals_error {
+            problem.iter().for_each(|problem| error!("{problem}"));
+            self.handle.with_status(|status| status.approvals_error = problem);
         }
         for approval in read.unwrap_or_default() {
             let name = Name::from(&approval.change);

@@ -133,6 +133,7 @@ impl HealthInputs {
             report(Readiness::Ready, Some(why));
         }
         report(Readiness::Ready, status.archive_error.clone());
+        report(Readiness::Ready, status.approvals_error.clone());
         let cuts = Some(self.pulse.uncertified).filter(|cuts| *cuts > UNCERTIFIED_MAX);
         let why = |cuts: u64| {
             format!(
@@ -221,7 +222,7 @@ mod tests {
             Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true }
         );
         type Change = fn(&mut HealthInputs);
-        let cases: [(Change, Readiness, &str); 22] = [
+        let cases: [(Change, Readiness, &str); 23] = [
             (
                 |s| s.status.stopped = Some("store x: write failed".into()),
                 Readiness::Stopped,
@@ -274,6 +275,7 @@ mod tests {
             (|s| s.pulse.uncertified = 6, Readiness::Ready, "header is known for the last 6 cuts"),
             (|s| s.pulse.behind = 3, Readiness::Ready, ""),
             (|s| s.status.unmatched = [seat(0).shard].into(), Readiness::Ready, "is unmatched"),
+            (|s| s.status.approvals_error = Some("damaged".into()), Readiness::Ready, "damaged"),
             (|s| s.status.archive_error = Some("no space".into()), Readiness::Ready, "no space"),
         ];
         for (change, state, reason) in cases {
