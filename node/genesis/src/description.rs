@@ -260,7 +260,7 @@ impl File {
         }
         if balances.is_empty() && self.restart.is_none() {
             return Err("no account has money: add a table [accounts] with lines ADDRESS = \
-                        AMOUNT, or a faucet"
+                        AMOUNT, or a faucet, or [restart] to continue another network"
                 .to_owned());
         }
         Ok(balances)

@@ -207,7 +207,7 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         lines.push(match page.first_epoch {
             None => format!("more: --before {next}"),
             Some(_) if network.genesis().predecessor.is_some() => {
-                "this node lacks older payments, which a node with an archive has".into()
+                "this node lacks older payments, which only an archive may have".into()
             }
             Some(first) => format!("this node has no payments from before epoch {first}"),
         });
