@@ -1,5 +1,10 @@
 //! Builds the libp2p swarm, with a reason for every setting that differs from the default.
 
+#![expect(
+    unreachable_code,
+    reason = "`NetworkBehaviour` derives arms for events that cannot occur"
+)]
+
 use std::{
     collections::HashMap,
     net::{SocketAddr, TcpListener},

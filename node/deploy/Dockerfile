@@ -7,7 +7,7 @@
 #   --target prover --build-context circuits=DIR
 #                                   the image for provers, with the proving keys in DIR
 ARG BASE=docker.io/library/debian:trixie-slim
-ARG BUILDER=docker.io/library/rust:1.95-trixie
+ARG BUILDER=docker.io/library/rust:1.100.1-trixie
 
 FROM ${BUILDER} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends libclang-dev && rm -rf /var/lib/apt/lists/*

@@ -261,7 +261,7 @@ impl DevCommand {
             let list = crate::genesis::words::not_carried(cut).unwrap_or_default();
             smt_base::output::say(&(list + &crate::genesis::words::restart(cut)));
         }
-        let asked_shards = Some(shards).filter(|_| layered.origin("shards") != "default");
+        let asked_shards = (layered.origin("shards") != "default").then_some(shards);
         let shape = original
             .as_ref()
             .map_or(shape, |cut| origin::shape_of_copy(shape, asked_shards, cut.old_genesis()));

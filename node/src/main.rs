@@ -37,13 +37,11 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// Each epoch needs the memory that the previous one has freed, and getting it back from the kernel
 /// costs page faults. `MIMALLOC_PURGE_DELAY` takes precedence if it is set.
 fn keep_unused_memory() {
-    /// `mi_option_purge_delay` of `mimalloc.h`, in milliseconds. The crate has no name for it.
-    const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
     if std::env::var_os("MIMALLOC_PURGE_DELAY").is_none() {
         // SAFETY: the call only sets an integer option, and no other thread is running yet.
         #[allow(unsafe_code, reason = "a function of a C library")]
         unsafe {
-            libmimalloc_sys::mi_option_set(PURGE_DELAY, 5_000);
+            mimalloc::sys::mi_option_set(mimalloc::sys::mi_option_purge_delay, 5_000);
         }
     }
 }

@@ -80,7 +80,6 @@ struct Add {
 
 impl NetworkCommand {
     /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
-    #[must_use]
     pub fn run(self) -> ExitCode {
         finish(self.outcome(), self.json).into()
     }

@@ -28,7 +28,6 @@ pub const OBJECT_STEPS: ObjectSteps = ObjectSteps { call: requested::call };
 
 impl ObjectCommand {
     /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
-    #[must_use]
     pub fn run(self) -> ExitCode {
         let as_json = self.common.json;
         finish(run(self), as_json).into()

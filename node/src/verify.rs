@@ -27,7 +27,6 @@ pub struct VerifyCommand {
 
 impl VerifyCommand {
     /// Runs the command and prints its outcome.
-    #[must_use]
     pub fn run(&self) -> ExitCode {
         finish(commands::verify(&self.flags), self.json).into()
     }

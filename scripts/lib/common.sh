@@ -44,12 +44,6 @@ workspace() {
   while (($#)) && [[ "$1" != -- ]]; do words+=("$1"); shift; done
   (
     cd "$workspace_root"
-    if [[ "${RUSTC:-}" == "$out/wasm-toolchain/rustc" ]]; then
-      # That compiler is only for programs. It must not compile the workspace, but the tests that
-      # compile programs need it.
-      unset RUSTC
-      words+=(--config "target.'cfg(unix)'.runner = ['env', 'RUSTC=$out/wasm-toolchain/rustc']")
-    fi
     cargo "${words[@]}" --locked --workspace "${excluded[@]}" "$@"
   )
 }

@@ -12,8 +12,6 @@ export default async function* record(events) {
   for await (const { type, data } of events) {
     if (type === "test:start") names[data.nesting] = data.name;
     if (type !== "test:pass" && type !== "test:fail") continue;
-    // Node 20 reports the tests that --test-name-pattern leaves out as skipped.
-    if (data.skip === "test name does not match pattern") continue;
     const seconds = Math.round(data.details.duration_ms / 1000);
     const outcome =
       type === "test:fail" ? "FAILED" : data.skip ? `ignored, ${data.skip}` : `ok (${seconds} s)`;

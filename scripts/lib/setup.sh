@@ -9,7 +9,7 @@
 #   wasm        Rust's standard library for WebAssembly
 #   python      Python 3.11 with the client's libraries, pytest, Ruff, mypy and DuckDB. Sets
 #               CLIENT_PYTHON and PYTHONPATH
-#   node        Node 20 and npm
+#   node        Node 26 and npm
 #   chromium    a browser
 #   caddy       a web server with TLS
 #   prometheus  Prometheus and promtool
@@ -157,19 +157,19 @@ provide_nextest() {
   rm -rf "$out/tools/build"
 }
 
-has_node() { has npm && node -e 'process.exit(process.versions.node.split(".")[0] < 20 ? 1 : 0)'; }
+has_node() { has npm && node -e 'process.exit(process.versions.node.split(".")[0] < 26 ? 1 : 0)'; }
 
 # Whether the system's own Node is new enough. That of Debian 12 is not.
 apt_has_node() {
   [[ "$(apt-cache policy nodejs 2>/dev/null)" =~ Candidate:\ ([0-9]+)\. ]] &&
-    ((BASH_REMATCH[1] >= 20))
+    ((BASH_REMATCH[1] >= 26))
 }
 
 provide_node() {
-  if ! has_node && has micromamba; then conda_install "$out/tools/node" nodejs=20 || true; fi
+  if ! has_node && has micromamba; then conda_install "$out/tools/node" nodejs=26 || true; fi
   hash -r
   has_node ||
-    unavailable+=$'node there is no Node 20 or newer with npm; https://nodejs.org has it\n'
+    unavailable+=$'node there is no Node 26 or newer with npm; https://nodejs.org has it\n'
 }
 
 # conda_install FOLDER PACKAGE: installs a conda-forge package and its libraries. Needs no root.
@@ -211,72 +211,7 @@ has_wasm() {
   compgen -G "$sysroot/lib/rustlib/$wasm/lib/libstd-*.rlib" >/dev/null
 }
 
-# Makes sure that cargo can build for WebAssembly. Where rustup cannot fetch the standard library
-# for it, this takes the compiler from Debian's packages, compiles the library once, and names that
-# compiler in RUSTC.
 provide_wasm() {
-  if has_wasm; then return 0; fi
-  local own=$out/wasm-toolchain
-  if [[ ! -x "$own/rustc" ]]; then
-    if has rustup && (cd "$root" && rustup target add "$wasm") >&2; then return 0; fi
-    has apt-get || die "no standard library for $wasm;" \
-      "'rustup target add $wasm' fetches it where rustup has network"
-    say "'rustup target add $wasm' has failed." \
-      "If you can mend that, you need not wait for what follows."
-    say "Preparing a compiler for WebAssembly from Debian's packages in $own, once;" \
-      "about two minutes:"
-    mkdir -p "$own"
-    # Another script may be preparing it at the same time.
-    (
-      flock 9
-      wasm_toolchain "$own"
-    ) 9>"$own.lock" >&2
-  fi
-  export RUSTC="$own/rustc"
-}
-
-# wasm_toolchain FOLDER: unpacks Debian's newest Rust without installing it, and builds its standard
-# library for WebAssembly. FOLDER/rustc is written last, so an interrupted run starts over.
-wasm_toolchain() {
-  local own=$1 work=$1/work package
-  [[ ! -x "$own/rustc" ]] || return 0
-  rm -rf "${own:?}"/*
-  mkdir -p "$work/src"
-
-  apt_download "$work/packages" rustc-web rust-web-src lld-22
-  for package in "$work"/packages/*.deb; do
-    # Skip all sources except those of the standard library.
-    dpkg-deb --fsys-tarfile "$package" | tar -x -C "$own" --no-wildcards-match-slash \
-      --exclude='./usr/share' --exclude='./usr/src/*/[!l]*'
-  done
-  local tools sources
-  tools=$(echo "$own"/usr/lib/rustlib/*-linux-gnu)
-  sources=$own/usr/lib/rustlib/src/rust
-  mkdir -p "$tools/bin"
-  ln -s ../../../../bin/lld-22 "$tools/bin/rust-lld"
-  cat >"$own/rustc-new" <<'END'
-#!/bin/sh
-# Written by scripts/lib/setup.sh: a Rust compiler that also compiles for WebAssembly.
-here=$(dirname "$0")
-LD_LIBRARY_PATH=$(echo "$here"/usr/lib/*-linux-gnu)${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH} \
-  exec "$here/usr/bin/rustc" "$@"
-END
-  chmod +x "$own/rustc-new"
-
-  # Cargo compiles the library as part of an empty program.
-  echo '#![no_std]' >"$work/src/lib.rs"
-  printf '[package]\nname = "empty"\nedition = "2024"\n[workspace]\n' >"$work/Cargo.toml"
-  (
-    cd "$work" || exit
-    unset CARGO_ENCODED_RUSTFLAGS CARGO_BUILD_TARGET
-    local rustflags="-Cembed-bitcode=yes --remap-path-prefix=$sources=/rustc"
-    rustflags+=" --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo"
-    RUSTC=$own/rustc-new RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR=$work/target RUSTFLAGS=$rustflags \
-      cargo build --release --target "$wasm" -Zbuild-std=std,panic_abort -Zbuild-std-features=
-  )
-  mkdir -p "$own/usr/lib/rustlib/$wasm/lib"
-  cp "$work/target/$wasm"/release/deps/*.rlib "$own/usr/lib/rustlib/$wasm/lib"
-  rm -rf "$work" "$own/usr/src" "$own/usr/lib/rustlib/src" \
-    "$own/usr/lib/rustlib/$wasm/lib"/libempty-*
-  mv "$own/rustc-new" "$own/rustc"
+  has_wasm || (cd "$root" && rustup target add "$wasm") >&2 ||
+    die "no standard library for $wasm; 'rustup target add $wasm' fetches it where rustup has network"
 }

@@ -131,7 +131,7 @@ def test_a_stage_is_skipped_if_no_package_has_what_it_needs(checkout):
     code, lines = checkout.test("unit", "compiled")
     assert (code, lines[-1]) == (0, "1 passed, 0 failed, 1 skipped")
     assert any(
-        line.startswith("compiled") and "SKIPPED: there is no Node 20" in line for line in lines
+        line.startswith("compiled") and "SKIPPED: there is no Node 26" in line for line in lines
     )
 
 

@@ -347,7 +347,7 @@ pub fn is_capacity(run: &Outcome) -> bool {
 
 fn low_load_limit(run: &Outcome, base_ms: f64, sync_ms: Option<f64>) -> Option<Limit> {
     let low = separate(run) && shards(run) == 1 && load(run) > 0.0 && load(run) <= LOW_LOAD;
-    Some((base_ms + 2.0 * sync_ms?, None)).filter(|_| low)
+    low.then_some((base_ms + 2.0 * sync_ms?, None))
 }
 
 /// The run's sync time, median and 99 % picked by `of`: the mean of the calibrations before and

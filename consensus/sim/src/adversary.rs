@@ -139,7 +139,8 @@ impl Adversary {
                 filters.push(Filter::always(Move::Drop, kind, u64::MAX));
             }
         }
-        let dies_in = Some(random.pick(topic)).filter(|_| dies && random.chance(300));
+        let last_topic = random.pick(topic);
+        let dies_in = (dies && random.chance(300)).then_some(last_topic);
         let dies_in = dies_in.or((dies && random.chance(500)).then_some("Proposal"));
         Adversary {
             filters,

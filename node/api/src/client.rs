@@ -115,6 +115,7 @@ impl fmt::Debug for Client {
 /// certificates.
 #[must_use]
 pub fn tls() -> TlsConfig {
+    #[allow(deprecated, reason = "the workspace uses ring")]
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     TlsConfig::builder()
         .root_certs(RootCerts::PlatformVerifier)

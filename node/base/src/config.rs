@@ -484,9 +484,9 @@ pub fn variable(path: &str) -> String {
 
 fn to_config_error(error: figment::Error) -> ConfigError {
     let origin = error
-        .metadata
-        .as_ref()
-        .map_or_else(|| "the settings".to_owned(), |metadata| metadata.name.to_string());
+        .origins()
+        .first()
+        .map_or_else(|| "the settings".to_owned(), |origin| origin.metadata.name.to_string());
     let key = error.path.join(".");
     let (value, rule) = match &error.kind {
         figment::error::Kind::InvalidType(found, wanted)

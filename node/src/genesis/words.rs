@@ -173,7 +173,7 @@ pub(super) fn changes(old: &Genesis, new: &Genesis) -> anyhow::Result<String> {
         let addresses = |all: &[Address]| {
             list(&Vec::from_iter(all.iter().map(|it| it.to_bech32(genesis.hrp()))))
         };
-        let fee_accounts = Some(addresses(&genesis.fee_accounts)).filter(|_| !burns_fees(genesis));
+        let fee_accounts = (!burns_fees(genesis)).then(|| addresses(&genesis.fee_accounts));
         Ok([
             ("shards", Some(genesis.committees.len().to_string())),
             ("replicas", genesis.committees.first().map(|it| it.len().to_string())),

@@ -159,7 +159,6 @@ const DATE_US_MAX: u64 = 253_402_300_799_000_000;
 
 impl LightCommand {
     /// Runs the command and prints its outcome.
-    #[must_use]
     pub fn run(self) -> ExitCode {
         let Common { choice, rpc, json } = self.common;
         let outcome = match &self.action {

@@ -78,7 +78,6 @@ pub fn run(command: WalletCommand, objects: ObjectSteps) -> Result<Report, Failu
 
 impl WalletCommand {
     /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
-    #[must_use]
     pub fn run(self, objects: ObjectSteps) -> ExitCode {
         let as_json = self.common.json;
         finish(run(self, objects), as_json).into()

@@ -29,7 +29,6 @@ enum Action {
 
 impl ZkCommand {
     /// Runs the command and prints its outcome.
-    #[must_use]
     pub fn run(self) -> ExitCode {
         let outcome = match &self.action {
             Action::Setup(flags) => flags.run(),

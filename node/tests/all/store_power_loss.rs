@@ -86,7 +86,7 @@ fn child_process_writes_to_a_store() {
     match role.as_str() {
         // Every third commit on average is only buffered, and vouched for by the next synced one.
         "honest" => {
-            for n in first.. {
+            for n in first..=u64::MAX {
                 if draw(n ^ 99).is_multiple_of(3) {
                     store.commit(set(n), Durability::Buffered).unwrap();
                 } else {
@@ -97,7 +97,7 @@ fn child_process_writes_to_a_store() {
         }
         // The bug to be caught: durable is said, buffered is done.
         "planted" => {
-            for n in first.. {
+            for n in first..=u64::MAX {
                 store.commit(set(n), Durability::Buffered).unwrap();
                 ack(n);
             }

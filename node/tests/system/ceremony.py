@@ -31,7 +31,7 @@ from . import launcher
 from .launcher import HOST, ROOT, TARGET
 
 VECTORS = ROOT / "circuits" / "vectors"
-SNARKJS = "snarkjs@0.7.5"
+SNARKJS = "snarkjs@0.7.6"
 FIELD = 21888242871839275222246405745257275088548364400416034343698204186575808495617
 
 

@@ -224,7 +224,7 @@ def snarkjs(file, folder):
             "--no-audit",
             "--no-fund",
             "--ignore-scripts",
-            "snarkjs@0.7.5",
+            "snarkjs@0.7.6",
         ],
         check=True,
         stdout=sys.stderr,

@@ -361,7 +361,7 @@ def pay_with_libraries(net, keys, id):
             python = Wallet(connection, keys[0]).pay(net.faucet, 7, id=id).state
     except SmtError as error:
         python = error.kind
-    script = ["node", "--experimental-websocket", Path(__file__).with_suffix(".mjs")]
+    script = ["node", Path(__file__).with_suffix(".mjs")]
     return [python, launcher.run(*script, net.url, net.hash, keys[1].export(), net.faucet, id)]
 
 
@@ -693,7 +693,7 @@ def changes_in_each_language(net, address, after, count):
         stream = connection.changes(address, after)
         found = [stream.next(120) for _ in range(count)]
     python = "\n".join(f"{it.payment.id} {it.amount} {it.cursor}" for it in found)
-    script = ["node", "--experimental-websocket", Path(__file__).with_name("changes.mjs")]
+    script = ["node", Path(__file__).with_name("changes.mjs")]
     for program in (script, [os.environ["SMT_TEST_CHANGES"]]):
         other = launcher.run(*program, net.url, net.hash, address, after, count)
         check(other == python, f"{Path(program[-1]).name} reads the same {count} changes as Python")

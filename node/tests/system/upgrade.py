@@ -45,7 +45,6 @@ def build_release():
             files.extractall(sources)
         print(f"Compiling {NEWEST} in {sources}, once.", flush=True)
         env = launcher.environment(CARGO_TARGET_DIR=sources / "target")
-        env.pop("RUSTC", None)
         script = "source scripts/lib/common.sh && need build && build --bin smt-node"
         if launcher.attempt(
             "bash", "-c", script, cwd=sources, env=env, capture_output=False

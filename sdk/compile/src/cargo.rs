@@ -216,8 +216,8 @@ impl Run {
                 else {
                     return;
                 };
-                let printed =
-                    std::fs::read_to_string(out_dir.with_file_name("output")).unwrap_or_default();
+                let printed = out_dir.with_file_name("run").join("stdout");
+                let printed = std::fs::read_to_string(printed).unwrap_or_default();
                 let directives = || {
                     printed
                         .lines()
@@ -257,22 +257,26 @@ fn is_module(file: &Path) -> bool {
 /// is unreadable. Cargo writes such a list too, but it is unsuitable. It does not record which unit
 /// read a file, and it resolves symbolic links, so we would miss a link whose target changes.
 fn compiled_from(file: &Path) -> Option<Vec<PathBuf>> {
-    let (folder, name) = (file.parent()?, file.file_stem()?.to_str()?);
-    let list = if folder.ends_with("deps") {
-        folder.join(format!("{}.d", if is_module(file) { name } else { name.strip_prefix("lib")? }))
-    } else if is_module(file) {
-        folder.join(format!("deps/{name}.d"))
-    } else {
-        // A build script has a folder of its own.
-        folder
-            .read_dir()
-            .ok()?
-            .flatten()
-            .map(|entry| entry.path())
-            .find(|path| path.extension() == Some("d".as_ref()))?
-    };
+    let original = if is_module(file) { original_of(file)? } else { file.to_owned() };
+    // Each unit has a folder of its own.
+    let list = paths_in(original.parent()?).find(|path| path.extension() == Some("d".as_ref()))?;
     // The list consists of rules for `make`, in which a backslash escapes a space.
     let rules = std::fs::read_to_string(list).ok()?.replace("\\ ", "\0");
     let (_, paths) = rules.lines().next()?.split_once(": ")?;
     Some(paths.split(' ').map(|path| path.replace('\0', " ").into()).collect())
+}
+
+/// Finds the file of which `module` is cargo's copy, in `build/PACKAGE/HASH/out`. Builds with other
+/// flags have left modules of the same name there.
+fn original_of(module: &Path) -> Option<PathBuf> {
+    let (name, bytes) = (module.file_name()?, std::fs::read(module).ok()?);
+    let units = paths_in(&module.with_file_name("build")).flat_map(|package| paths_in(&package));
+    units
+        .map(|unit| unit.join("out").join(name))
+        .filter(|file| std::fs::read(file).is_ok_and(|found| found == bytes))
+        .max_by_key(|file| file.metadata().and_then(|it| it.modified()).ok())
+}
+
+fn paths_in(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    folder.read_dir().into_iter().flatten().flatten().map(|entry| entry.path())
 }

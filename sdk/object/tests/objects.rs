@@ -65,7 +65,7 @@ const ANN: Address = user(1);
 
 #[test]
 fn the_description_is_json() {
-    const TEXT: Text = describe::<Everything>();
+    static TEXT: Text = describe::<Everything>();
     static DESCRIPTION: [u8; TEXT.len] = exact(&TEXT);
     let wanted = r#"{"abi":1,"name":"Everything","text":"Says \"hello\".  To everybody.","state":[
         {"name":"number","kind":"plain","type":"i32"},

@@ -48,10 +48,7 @@ interface ConnectionOptions {
     genesisFile?: Uint8Array | undefined;
     /** Called whenever the connection is established or lost. */
     status?: ((connected: boolean) => void) | undefined;
-    /**
-     * The WebSocket class to use. Node before version 22 needs this option, unless it is started with
-     * `--experimental-websocket`.
-     */
+    /** The WebSocket class to use instead of the global one. */
     WebSocket?: WebSocketClass | undefined;
 }
 /** Some fields of the reply of `smt_nodeInfo`. None of them is verified. */

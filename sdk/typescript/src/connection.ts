@@ -51,10 +51,7 @@ export interface ConnectionOptions {
   network?: Network | undefined;
   /** Called whenever the connection is established or lost. */
   status?: ((connected: boolean) => void) | undefined;
-  /**
-   * The WebSocket class to use. Node before version 22 needs this option, unless it is started with
-   * `--experimental-websocket`.
-   */
+  /** The WebSocket class to use instead of the global one. */
   WebSocket?: WebSocketClass | undefined;
 }
 
@@ -118,12 +115,6 @@ export class Connection {
         "the second argument has the options, such as { genesis }",
       );
     const Socket = options.WebSocket ?? globalThis.WebSocket;
-    if (!Socket)
-      throw new SmtError(
-        "not_available",
-        "this Node has no WebSocket: start it with --experimental-websocket, " +
-          "or pass one in the options",
-      );
     this.#options = { ...options };
     this.#network = options.network instanceof Network ? options.network : undefined;
     const genesis = this.#network?.hash ?? options.genesis;

@@ -501,7 +501,7 @@ test("a URL's password is sent, by Node's own WebSocket too", async (t) => {
     const url = `ws://test:123%C2%A3@127.0.0.1:${(server.address() as { port: number }).port}`;
     const code = `import { Connection } from "./dist/smt-client.js";
       new Connection("${url}", { WebSocket: (${options}).WebSocket });`;
-    const flags = ["--experimental-websocket", "--input-type=module", "--eval", code];
+    const flags = ["--input-type=module", "--eval", code];
     const child = spawn(process.execPath, flags, { env: {} });
     t.after(() => (child.kill(), server.close()));
     const [, request] = await once(server, "connection", { signal: AbortSignal.timeout(60_000) });

@@ -45,10 +45,8 @@ after(() =>
 );
 
 function run(cwd: string, program: string, ...args: string[]): Promise<string> {
-  // The compiler that RUSTC may name is the one for WebAssembly.
   const own = {
     ...env,
-    RUSTC: undefined,
     SMT_WALLET_DIR: `${FOLDER}/wallet`,
     CARGO_TARGET_DIR: TARGET,
   };
@@ -192,19 +190,19 @@ async function vite(
 }
 
 project("TypeScript in Node", async (app) => {
-  await app.npm("module", "@types/node@20");
+  await app.npm("module", "@types/node@26");
   const files = app.examples("typescript", /\.ts$/);
   for (const folder of new Set(files.map(dirname))) await app.generate("typescript", folder);
   await app.tsc(files, { module: "nodenext", lib: ["es2023"], types: ["node"] });
   for (const file of files)
-    await app.run("node", "--experimental-websocket", file.replace(/ts$/, "js"), room);
+    await app.run("node", file.replace(/ts$/, "js"), room);
 });
 
 project("Node with CommonJS", async (app) => {
   await app.npm("commonjs");
   const [file] = app.examples("frameworks", /\.cjs$/);
   assert.equal(
-    await app.run("node", "--experimental-websocket", file!, Key.make().address("smtdev")),
+    await app.run("node", file!, Key.make().address("smtdev")),
     "paid 250 for tea\n",
   );
 });

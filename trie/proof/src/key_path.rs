@@ -141,10 +141,9 @@ impl KeyPath {
     /// byte.
     pub fn to_bytes(&self) -> [u8; PATH_BYTES] {
         let mut bytes = [0; PATH_BYTES];
-        bytes
-            .chunks_exact_mut(8)
-            .zip(&self.words)
-            .for_each(|(part, word)| part.copy_from_slice(&word.to_be_bytes()));
+        for (part, word) in bytes.as_chunks_mut().0.iter_mut().zip(&self.words) {
+            *part = word.to_be_bytes();
+        }
         bytes
     }
 
@@ -152,8 +151,8 @@ impl KeyPath {
     /// decoded path need not belong to any key, because there are more paths than keys.
     pub fn from_bytes(bytes: &[u8; PATH_BYTES]) -> Option<Self> {
         let mut words = [0u64; 6];
-        for (word, part) in words.iter_mut().zip(bytes.chunks_exact(8)) {
-            *word = part.iter().fold(0, |word, &byte| word << 8 | u64::from(byte));
+        for (word, part) in words.iter_mut().zip(bytes.as_chunks().0) {
+            *word = u64::from_be_bytes(*part);
         }
         let path = Self { words };
         // No pair of bits may be 0b11, and the padding after the last trit must be zero.
@@ -178,8 +177,8 @@ impl core::fmt::Debug for KeyPath {
 #[inline]
 fn limbs(key: &Key) -> [u64; 4] {
     let mut fraction = [0u64; 4];
-    for (limb, bytes) in fraction.iter_mut().rev().zip(key.chunks_exact(8)) {
-        *limb = bytes.iter().fold(0, |n, &byte| n << 8 | u64::from(byte));
+    for (limb, bytes) in fraction.iter_mut().rev().zip(key.as_chunks().0) {
+        *limb = u64::from_be_bytes(*bytes);
     }
     fraction
 }

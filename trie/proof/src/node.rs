@@ -202,8 +202,8 @@ pub fn leaf_block(depth: u8, key: &Key, content: &Content, value_len: u16, sum: 
 /// node's child hashes, or a leaf's key and content.
 pub(crate) fn block_fields(block: &Block) -> (u8, [Hash; 3], u64) {
     let mut fields = [EMPTY_HASH; 3];
-    for (field, source) in fields.iter_mut().zip(block.chunks_exact(32)) {
-        field.copy_from_slice(source);
+    for (field, source) in fields.iter_mut().zip(block.as_chunks().0) {
+        *field = *source;
     }
     let mut sum = [0; 8];
     sum.copy_from_slice(&block[99..107]);

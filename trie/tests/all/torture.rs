@@ -50,10 +50,7 @@ fn memory_does_not_grow_with_age() {
                 round as u8;
                 if (number + round).is_multiple_of(3) { VALUE_BYTES_MAX } else { 8 }
             ];
-            (
-                key(number),
-                Some(Leaf { value, sum: 1 }).filter(|_| !(number + round).is_multiple_of(4)),
-            )
+            (key(number), (!(number + round).is_multiple_of(4)).then_some(Leaf { value, sum: 1 }))
         };
         let batch: Batch =
             (0..400).filter(|number| (number / 2 + round).is_multiple_of(2)).map(change).collect();
@@ -218,7 +215,7 @@ impl Life {
             let key = self.draw.pick(&self.keys);
             if named.insert(key) {
                 let leaf = self.draw.leaf(self.sum_max);
-                batch.push((key, Some(leaf).filter(|_| !self.draw.percent(removed))));
+                batch.push((key, (!self.draw.percent(removed)).then_some(leaf)));
             }
         }
         if self.draw.percent(10) {
@@ -260,11 +257,11 @@ impl Life {
         let leaf = self.draw.leaf(0);
         let kind = self.draw.below(3);
         let (key, leaf) = match kind {
-            0 => (of_trie, Some(leaf).filter(|_| self.clock.is_multiple_of(2))),
+            0 => (of_trie, self.clock.is_multiple_of(2).then_some(leaf)),
             1 => (self.foreign(), Some(Leaf { value: vec![0; VALUE_BYTES_MAX + 1], ..leaf })),
             // Without a prefix no key is foreign.
             _ if self.settings.root_depth == 0 => return,
-            _ => (self.foreign(), Some(leaf).filter(|_| self.clock.is_multiple_of(2))),
+            _ => (self.foreign(), self.clock.is_multiple_of(2).then_some(leaf)),
         };
         let at = self.draw.below(batch.len() + 1);
         batch.insert(at, (key, leaf));

@@ -39,14 +39,14 @@ impl Assertion for G1Points {
     /// Returns three values for each point, which are all 0 if the point is valid. Two check the
     /// squares of U and V, and the third is the curve's equation.
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T> {
-        let point = |w: &[T]| {
-            let [u, v, uu, vv] = [w[0].clone(), w[1].clone(), w[2].clone(), w[3].clone()];
+        let point = |words: &[T; 4]| {
+            let [u, v, uu, vv] = words.clone();
             [
                 u.clone() * u.clone() - uu.clone(),
                 v.clone() * v.clone() - vv.clone(),
                 v.clone() + u * uu - T::small(3) * v * vv,
             ]
         };
-        words.chunks_exact(4).flat_map(point).collect()
+        words.as_chunks::<4>().0.iter().flat_map(point).collect()
     }
 }

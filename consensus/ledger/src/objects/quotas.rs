@@ -111,7 +111,7 @@ impl LiveObjects {
             Some((records::ownership_key(&self.registry, &key, value)?, Some(Bytes::default())))
         });
         let counted: BTreeMap<_, _> = tally.rows().chain(users).chain(owned).collect();
-        let stored = [b'b', b'h', b'p'].into_iter().flat_map(|kind| self.ledger_rows(kind));
+        let stored = (*b"bhp").into_iter().flat_map(|kind| self.ledger_rows(kind));
         let stored: BTreeMap<Bytes, Option<Bytes>> =
             stored.map(|(key, row)| (key.into(), Some(row.into()))).collect();
         if let Some(key) =

@@ -224,7 +224,7 @@ impl<J: Send + 'static> Payments<J> {
         let room = self.gauge.room().saturating_add(reserve).min(WAITING_MAX);
         let free = |waiting: usize| wanted.min(room.saturating_sub(waiting));
         let grown = |waiting: usize| Some(waiting.saturating_add(free(waiting)));
-        let before = self.gauge.waiting.fetch_update(Ordering::AcqRel, Ordering::Acquire, grown);
+        let before = self.gauge.waiting.try_update(Ordering::AcqRel, Ordering::Acquire, grown);
         let count = before.map_or(0, free);
         Permits { gauge: self.gauge.clone(), count }
     }

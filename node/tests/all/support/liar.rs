@@ -140,7 +140,7 @@ impl Liar {
         let lie = match subject {
             // These requests are so rare that each gets the lie for which the liar was drawn.
             "segments" => self.habits.0.last().copied(),
-            _ => Some(lie).filter(|_| self.rng.below(100) < self.habits.1),
+            _ => (self.rng.below(100) < self.habits.1).then_some(lie),
         };
         let mut answer = match ask {
             Some(ask) => self.about_state(&ask, truth.to_vec(), lie),

@@ -29,6 +29,7 @@ pub fn serve_tls(node: &Arc<PayNode>) -> String {
         CertificateDer::from_pem_slice(include_bytes!("../../vectors/tls/server.pem")).unwrap();
     let key =
         PrivateKeyDer::from_pem_slice(include_bytes!("../../vectors/tls/server.key")).unwrap();
+    #[allow(deprecated, reason = "the workspace uses ring")]
     let config =
         ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
             .with_safe_default_protocol_versions()

@@ -35,7 +35,7 @@ def python(_home, job):
 
 def typescript(home, job):
     return home.execute(
-        ["node", "--experimental-websocket", HERE / "client.mjs", json.dumps(job)]
+        ["node", HERE / "client.mjs", json.dumps(job)]
     ).split()
 
 

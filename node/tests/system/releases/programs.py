@@ -77,7 +77,7 @@ def typescript(home, copy):
         types = ["--types", "node", "--typeRoots", CLIENT / "node_modules/@types"]
         flags = ["--strict", "--skipLibCheck", "--module", "nodenext", *types]
         execute(home, folder, CLIENT / "node_modules/.bin/tsc", *flags, "library.ts")
-        execute(home, folder, "node", "--experimental-websocket", "library.js", endpoint)
+        execute(home, folder, "node", "library.js", endpoint)
 
     with_each_client(home, copy, "typescript", run)
 

@@ -57,7 +57,7 @@ impl Bundler {
         }
         if Command::new("npm").arg("--version").output().is_err() {
             return Err(failed(
-                "cannot run npm; install Node.js 20 or later from https://nodejs.org",
+                "cannot run npm; install Node.js 26 or later from https://nodejs.org",
             ));
         }
         if !folder.join("node_modules").exists() {

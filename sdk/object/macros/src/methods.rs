@@ -244,8 +244,8 @@ fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
 /// `&self` and any other method `&mut self`, and fails if an argument is a pattern or has `#[cfg]`.
 fn arguments(kind: &str, signature: &Signature) -> Result<(Vec<Ident>, Vec<Type>)> {
     let mutates = kind != "getter";
-    match signature.receiver() {
-        Some(of) if of.reference.is_some() && of.mutability.is_some() == mutates => (),
+    match signature.receiver().map(|receiver| &receiver.kind) {
+        Some(syn::ReceiverKind::Reference(.., mutability)) if mutability.is_some() == mutates => (),
         _ if mutates => {
             return Err(Error::new_spanned(
                 signature,

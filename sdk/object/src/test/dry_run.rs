@@ -43,7 +43,7 @@ impl<T: Object> Local<T> {
 
         // The command prints its reply in hex.
         let byte = |digits| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok();
-        let reply: Vec<u8> = output.stdout.chunks_exact(2).map_while(byte).collect();
+        let reply: Vec<u8> = output.stdout.chunks(2).map_while(byte).collect();
         let (fuel, answer, failure): (u64, Vec<u8>, Option<(String, String)>) =
             Data::from_bytes(&reply).expect("`smt-node` has another version than this SDK");
         match failure {

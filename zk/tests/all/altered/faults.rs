@@ -123,9 +123,8 @@ impl Constraints {
             };
             of(Fr::ONE).or_else(|| of(-Fr::ONE)).unwrap()
         };
-        for i in 0..2 {
-            let power = top(&self.constraints[constraint][i]);
-            self.constraints[constraint][i].push((bit, power));
+        for side in &mut self.constraints[constraint][..2] {
+            side.push((bit, top(side)));
         }
         self.constraints.push([vec![(bit, Fr::ONE)], vec![(0, -Fr::ONE), (bit, Fr::ONE)], vec![]]);
     }

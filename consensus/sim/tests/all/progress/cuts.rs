@@ -169,8 +169,8 @@ fn later_views_repeat_the_first_list() {
     lab.hand(LIAR, 0, Message::Contested(Box::new([1, 2].map(|n| payment(&lab, 1, 0, n)))));
     lab.restart(1);
     lab.live(3 * SECOND, is_passed_on);
-    for node in 0..LIAR {
-        let reports = stored::reports(&lab.places[node].store, Epoch(1));
+    for place in &lab.places[..LIAR] {
+        let reports = stored::reports(&place.store, Epoch(1));
         assert!(reports.len() > 1 && reports.iter().all(|report| report.has_list_of(&reports[0])));
     }
 }

@@ -254,7 +254,7 @@ fn two_liars_of_nine_lead_nobody_astray() {
                 Standing {
                     decided: Epoch(decided),
                     oldest: Epoch(oldest),
-                    held: Some(Epoch(decided)).filter(|_| from.replica.0 < 3),
+                    held: (from.replica.0 < 3).then_some(Epoch(decided)),
                 }
             };
             assert_eq!(is_near(&mut plan, answer), near, "{own} of {decided}");
@@ -357,7 +357,7 @@ fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
         let mut is_booked = false;
         let answer = |_, to, ask: &Ask| {
             is_booked |= to == node(2) && matches!(ask, Ask::Hold(_));
-            let served = Some(first).filter(|_| to == node(1) || is_booked);
+            let served = (to == node(1) || is_booked).then_some(first);
             Ok(lie(ask).filter(|_| to == node(1)).unwrap_or_else(|| shard.answer(ask, served)))
         };
         let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, Event::Complete));
