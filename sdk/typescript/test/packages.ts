@@ -194,17 +194,13 @@ project("TypeScript in Node", async (app) => {
   const files = app.examples("typescript", /\.ts$/);
   for (const folder of new Set(files.map(dirname))) await app.generate("typescript", folder);
   await app.tsc(files, { module: "nodenext", lib: ["es2023"], types: ["node"] });
-  for (const file of files)
-    await app.run("node", file.replace(/ts$/, "js"), room);
+  for (const file of files) await app.run("node", file.replace(/ts$/, "js"), room);
 });
 
 project("Node with CommonJS", async (app) => {
   await app.npm("commonjs");
   const [file] = app.examples("frameworks", /\.cjs$/);
-  assert.equal(
-    await app.run("node", file!, Key.make().address("smtdev")),
-    "paid 250 for tea\n",
-  );
+  assert.equal(await app.run("node", file!, Key.make().address("smtdev")), "paid 250 for tea\n");
 });
 
 project("Vite with React in StrictMode", async (app, context) => {

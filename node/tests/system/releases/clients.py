@@ -34,9 +34,7 @@ def python(_home, job):
 
 
 def typescript(home, job):
-    return home.execute(
-        ["node", HERE / "client.mjs", json.dumps(job)]
-    ).split()
+    return home.execute(["node", HERE / "client.mjs", json.dumps(job)]).split()
 
 
 def rust(home, job):
