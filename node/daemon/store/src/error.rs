@@ -63,7 +63,7 @@ pub enum StoreError {
     )]
     Unreleased(PathBuf),
     /// A row could not be read or decoded. The store accepts no further writes.
-    #[error("store {} accepts no writes, because a read has failed: {cause}", dir.display())]
+    #[error("store {} accepts no writes, because {cause}", dir.display())]
     Unreadable {
         /// The store's directory.
         dir: PathBuf,

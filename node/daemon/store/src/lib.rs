@@ -436,8 +436,13 @@ impl Store {
         source: rocksdb::Error,
     ) -> StoreError {
         let operation = format!("{operation} in column {column:?}");
-        self.unreadable.get_or_init(|| format!("{operation}: {source}"));
-        StoreError::reading(&self.dir, operation, source)
+        let detail = format!("{operation}: {source}");
+        let error = StoreError::reading(&self.dir, operation, source);
+        self.unreadable.get_or_init(|| match error {
+            StoreError::Corrupt { .. } => format!("it is damaged: {detail}"),
+            _ => format!("a read has failed: {detail}"),
+        });
+        error
     }
 }
 
