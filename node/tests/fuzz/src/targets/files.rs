@@ -6,7 +6,7 @@ use crate::scratch::with_file;
 use crate::simulated::{CHECKER, shape, state};
 use smt_base::config::Layered;
 use smt_consensus::config::{Config, Params};
-use smt_consensus::{Effects, Input, Ledger as _, Replica, stored};
+use smt_consensus::{Column, Effects, Input, Ledger as _, Reader, Replica, Unreadable, stored};
 use smt_daemon::run::settings::RunSettings;
 use smt_genesis::operator::Operator;
 use smt_genesis::{AddressBook, KeyFile};
@@ -21,6 +21,7 @@ use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::verdict::{MAX_VERDICT_BYTES, Verdict};
 use smt_types::{Epoch, Genesis};
 use smt_wallet::keystore::Keystore;
+use std::cell::OnceCell;
 use std::path::Path;
 
 /// An error with its causes, without the file's name.
@@ -142,6 +143,38 @@ pub(crate) fn store_log(bytes: &[u8]) -> Answer {
     }
 }
 
+/// Notes an unreadable row, as a node's store does. The simulator's store would panic.
+struct Damaged {
+    rows: Store,
+    unreadable: OnceCell<Column>,
+}
+
+impl Damaged {
+    fn check_reads(&self) -> Result<(), String> {
+        self.unreadable.get().map_or(Ok(()), |column| Err(format!("{column:?} is unreadable")))
+    }
+}
+
+impl Reader for Damaged {
+    fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>> {
+        self.rows.get(column, key)
+    }
+
+    fn range(
+        &self,
+        column: Column,
+        prefix: &[u8],
+        from: &[u8],
+        limit: usize,
+    ) -> Vec<(Vec<u8>, Vec<u8>)> {
+        self.rows.range(column, prefix, from, limit)
+    }
+
+    fn unreadable(&self, row: Unreadable) {
+        self.unreadable.get_or_init(|| row.column);
+    }
+}
+
 /// A column's number, a row's index in it, and another value for that row. The replica starts as
 /// the daemon starts it, and looks at its clock once.
 pub(crate) fn store_rows(bytes: &[u8]) -> Answer {
@@ -151,9 +184,10 @@ pub(crate) fn store_rows(bytes: &[u8]) -> Answer {
         state.rows.iter().filter(|write| write.column as u8 == *column).nth(usize::from(*index));
     let mut row = row.ok_or("no such row")?.clone();
     row.value = Some(value.to_vec());
-    let mut store: Store = state.store.clone();
-    store.write(&[row]);
+    let mut store = Damaged { rows: state.store.clone(), unreadable: OnceCell::new() };
+    store.rows.write(&[row]);
     let ledger = ShardLedger::open(state.node.shard, &store).map_err(text)?;
+    store.check_reads()?;
     let header = stored::OWN_HEADERS.get(&store, ledger.epoch()).map(|stored| stored.header.state);
     if ledger.epoch() == Epoch(0) || header != Some(ledger.state_root()) {
         return Err("the accounts are not those of the header".to_owned());
@@ -162,6 +196,7 @@ pub(crate) fn store_rows(bytes: &[u8]) -> Answer {
         Config { node: state.node, network: shape().network.clone(), params: Params::default() };
     let replica = Replica::recover(config, Box::new(StandIn::new(0)), ledger, &store, state.now);
     let mut replica = replica.ok_or("no such replica")?;
+    store.check_reads()?;
     replica.step(state.now + 1_000, Input::Tick, &store, &mut Effects::default());
     Ok(format!("{:?}", replica.voting()).chars().take(20).collect())
 }
