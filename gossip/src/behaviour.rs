@@ -27,7 +27,10 @@ use libp2p::{
 use tokio::sync::Notify;
 
 use crate::codec::Codec;
-use crate::config::{OTHER_PEER_REQUESTS_MAX, SpawnError, SwarmConfig, TOPICS_MAX};
+use crate::config::{
+    GOSSIP_BUFFER_BYTES, OTHER_PEER_REQUESTS_MAX, SpawnError, SwarmConfig, TOPICS_MAX,
+};
+use crate::driver::probes;
 use crate::handle::Shared;
 use crate::handshake::closing::PromptClose;
 use crate::handshake::members_only::MembersOnly;
@@ -46,6 +49,10 @@ const STREAMS_SPARE: usize = 4;
 /// the streams that are still closing. Each stream can buffer 256 KiB of unread data.
 const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * OTHER_PEER_REQUESTS_MAX;
 const HEARTBEAT: Duration = Duration::from_secs(1);
+/// The most control data that a reader of gossip accepts in one frame, in bytes.
+const CONTROL_BYTES_MAX: usize = 16 << 10;
+/// How many message ids fit into such a frame. Each takes 34 bytes, and a KiB is left for the rest.
+const CONTROL_IDS_MAX: usize = (CONTROL_BYTES_MAX - (1 << 10)) / 34;
 
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
@@ -234,7 +241,10 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
         // replicas would travel twice. Our id hashes the body and the topic, because equal bytes on
         // two topics are different messages.
         .message_id_fn(message_id)
-        .max_transmit_size(64 << 10)
+        .max_transmit_size(GOSSIP_BUFFER_BYTES)
+        .max_control_message_size(CONTROL_BYTES_MAX)
+        // By default a sender lists up to 5,000 ids in a frame, which a reader refuses.
+        .max_control_messages_sent(CONTROL_IDS_MAX)
         // The default mesh size of 6 (5 to 12) is meant for thousands of peers. Among 27 peers, a
         // mesh of four delivers every message for 40 % less CPU, and peers fetch any message that
         // the mesh misses when its id is announced. Flood publishing stays on, as by default:
@@ -248,14 +258,14 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
         .connection_handler_queue_len(256)
         .build()
         .map_err(|e| refused(e.to_string()))?;
-    let topics: Vec<gossipsub::IdentTopic> =
-        config.topics.iter().map(gossipsub::IdentTopic::new).collect();
+    let names = config.topics.iter().map(String::as_str).chain([probes::TOPIC]);
+    let topics: Vec<gossipsub::IdentTopic> = names.map(gossipsub::IdentTopic::new).collect();
     // Ignore subscriptions to topics other than ours, so that peers cannot fill our tables with
     // them.
     let filter = gossipsub::MaxCountSubscriptionFilter {
         filter: gossipsub::WhitelistSubscriptionFilter(topics.iter().map(|t| t.hash()).collect()),
-        max_subscribed_topics: TOPICS_MAX,
-        max_subscriptions_per_request: TOPICS_MAX,
+        max_subscribed_topics: TOPICS_MAX + 1,
+        max_subscriptions_per_request: TOPICS_MAX + 1,
     };
     let mut gossip = Gossip::new_with_subscription_filter(
         gossipsub::MessageAuthenticity::Anonymous,

@@ -16,12 +16,14 @@ pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
 pub const OTHER_PEER_REQUESTS_MAX: usize = 6;
 /// The largest one-way message, in bytes.
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
-/// The largest gossip body, in bytes. This is libp2p's limit of 64 KiB minus room for the topic and
-/// the envelope.
-pub const GOSSIP_BODY_BYTES_MAX: usize = 63 << 10;
+/// The most that a reader of gossip buffers, in bytes. Beyond that it closes its stream.
+pub(crate) const GOSSIP_BUFFER_BYTES: usize = 64 << 10;
+/// The largest gossip body, in bytes. A reader reads 8 KiB at a time, so it may buffer that much of
+/// the next frame too. Another KiB is for the topic and the envelope.
+pub const GOSSIP_BODY_BYTES_MAX: usize = GOSSIP_BUFFER_BYTES - (9 << 10);
 /// The maximum number of topics that a swarm may have. Gossipsub ≥ 0.50 silently ignores a peer's
-/// subscriptions beyond 100 topics, so a swarm with more refuses to start.
-pub const TOPICS_MAX: usize = 100;
+/// subscriptions beyond 100 topics, and each swarm needs one to check its links.
+pub const TOPICS_MAX: usize = 99;
 
 /// How a swarm is set up.
 #[derive(Clone)]

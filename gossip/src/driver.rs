@@ -27,6 +27,7 @@ use crate::handle::{Command, Peer, Shared, count};
 use crate::inbox::Inbox;
 
 mod events;
+pub(crate) mod probes;
 mod start;
 
 pub use start::spawn;
@@ -62,6 +63,8 @@ struct PeerState {
     /// answered a ping.
     failures: u32,
     due: Option<Instant>,
+    /// The pings that the peer has answered since its last gossip, if it sends [`probes`].
+    silent_pings: Option<u32>,
 }
 
 /// The state of the event loop. It outlives the libp2p swarm, which is rebuilt after a panic.
@@ -79,7 +82,7 @@ struct Driver {
     pending: HashMap<PendingId, PendingRequest>,
     /// The next dial time of every peer, earliest first.
     timers: BTreeSet<(Instant, PeerId)>,
-    /// A counter that is hashed with `random` to produce the jitter of each backoff.
+    /// A counter that is hashed with `random` to produce random numbers.
     draws: u64,
     random: RandomState,
     /// When a failed handshake of a peer outside the address book was last reported.
@@ -90,6 +93,8 @@ struct Driver {
 impl Driver {
     async fn run(&mut self, swarm: &mut Swarm<Behaviour>) -> Exit {
         let inbox = self.inbox.clone();
+        let mut probing = tokio::time::interval(probes::INTERVAL);
+        probing.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             let due = self.timers.first().map(|&(at, _)| at);
             tokio::select! {
@@ -101,6 +106,7 @@ impl Driver {
                 },
                 Some(answer) = self.answers.recv() => Self::on_answer(swarm, answer),
                 () = sleep_until(due), if due.is_some() => self.dial_due_peers(swarm),
+                _ = probing.tick() => self.publish_probe(swarm),
                 () = self.panicked.notified() => return Exit::Panicked,
                 () = self.shared.stop.notified() => return Exit::Stopped,
                 // The application has dropped its event receiver.
@@ -350,12 +356,16 @@ impl Driver {
         let failures = self.peer_states.get(&peer).map_or(0, |state| state.failures);
         let doubled = 1u32.checked_shl(failures.min(20)).unwrap_or(u32::MAX);
         let whole = limits.backoff_min.saturating_mul(doubled).min(limits.backoff_max);
-        self.draws = self.draws.wrapping_add(1);
-        // The hasher is keyed with system randomness. The jitter does not need to be secret.
-        let draw = u32::from(self.random.hash_one((self.draws, peer)).to_le_bytes()[0]);
+        let draw = u32::from(self.draw(peer).to_le_bytes()[0]);
         let half = whole.checked_div(2).unwrap_or_default();
         let part = half.saturating_mul(draw).checked_div(255).unwrap_or_default();
         half.saturating_add(part)
+    }
+
+    /// Returns a random number that need not be secret. The hasher is keyed with system randomness.
+    fn draw(&mut self, peer: PeerId) -> u64 {
+        self.draws = self.draws.wrapping_add(1);
+        self.random.hash_one((self.draws, peer))
     }
 
     /// Returns the extra wait that keeps two peers from dialling each other at once. See

@@ -303,6 +303,68 @@ async fn gossip_reaches_sixteen_swarms_on_one_address() {
 }
 
 #[tokio::test]
+async fn the_largest_gossip_may_follow_itself() {
+    let (a, mut b) = pair().await;
+    until("subscribed", || a.handle.subscribers("t") == 1).await;
+    for round in 0..10 {
+        let bodies = [0, 1, 2, 3].map(|n| Bytes::from(vec![4 * round + n; GOSSIP_BODY_BYTES_MAX]));
+        bodies.iter().for_each(|body| a.handle.publish("t", body.clone()).unwrap());
+        for body in bodies {
+            assert!(b.gossip().await.2 == body);
+        }
+    }
+}
+
+/// The swarms outside the publisher's mesh get the ids of all these messages.
+#[tokio::test]
+async fn a_burst_of_gossip_stops_no_link() {
+    let mut nodes = mesh(12, &["t"]).await;
+    for burst in 0..35 {
+        (0..20).for_each(|n| nodes[0].handle.publish("t", Bytes::from(vec![burst, n])).unwrap());
+        for node in &mut nodes[1..] {
+            for _ in 0..20 {
+                let (_, id, _) = node.gossip().await;
+                node.handle.report(id, Validation::Accept);
+            }
+        }
+    }
+    // Ids are announced for three heartbeats. Nobody relays what follows, so it tests each link.
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    for (n, node) in nodes.iter().enumerate() {
+        node.handle.publish("t", Bytes::from(vec![n as u8])).unwrap();
+    }
+    for node in &mut nodes {
+        for _ in 0..11 {
+            assert_eq!(node.gossip().await.2.len(), 1);
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow: scripts/test networks"]
+async fn a_link_whose_gossip_has_stopped_is_reopened_and_a_quiet_one_is_kept() {
+    let (a, mut b) = pair().await;
+    let mut quiet = start(config(3, &["t"])).await;
+    quiet.connect(&b).await;
+    until("subscribed", || a.handle.subscribers("t") == 1 && b.handle.subscribers("t") == 2).await;
+    a.swarm(|swarm| {
+        let gossip = &mut swarm.behaviour_mut().member_protocols.inner.gossip;
+        for n in 0..4 {
+            gossip.publish(libp2p::gossipsub::TopicHash::from_raw("t"), vec![n; 63 << 10]).unwrap();
+        }
+    })
+    .await;
+    let gone = |event| if let SwarmEvent::Disconnected(peer) = event { Some(peer) } else { None };
+    assert_eq!(b.next("disconnect", gone).await, a.id());
+    b.next("connect", |event| matches!(event, SwarmEvent::Connected(_)).then_some(())).await;
+    until("subscribed again", || a.handle.subscribers("t") == 1).await;
+    a.handle.publish("t", Bytes::from("again")).unwrap();
+    assert_eq!(b.gossip().await.2, "again");
+    let lost = tokio::time::timeout(Duration::from_secs(10), quiet.next("disconnect", gone));
+    assert!(lost.await.is_err());
+}
+
+#[tokio::test]
 async fn only_accepted_gossip_is_passed_on() {
     // A line: a — b — c.
     let (a, mut b) = pair().await;
@@ -370,7 +432,7 @@ async fn busy_port_is_a_typed_error() {
     let topics: Vec<String> = (0..=TOPICS_MAX).map(|n| n.to_string()).collect();
     let mut many = config(2, &[]);
     many.topics = topics;
-    assert!(matches!(spawn(many).await.unwrap_err(), SpawnError::TooManyTopics { got: 101, .. }));
+    assert!(matches!(spawn(many).await.unwrap_err(), SpawnError::TooManyTopics { got: 100, .. }));
 }
 
 #[tokio::test]

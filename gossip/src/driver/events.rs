@@ -11,7 +11,7 @@ use libp2p::{
 };
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::{Bytes, Driver, PendingId, PendingRequest};
+use super::{Bytes, Driver, PendingId, PendingRequest, probes};
 use crate::behaviour::{Behaviour, BehaviourEvent, MemberProtocolsEvent};
 use crate::event::{Answer, GossipId, RequestError, Responder, SwarmEvent, Validation};
 use crate::handle::{Peer, count};
@@ -117,6 +117,9 @@ impl Driver {
     }
 
     pub(super) fn on_disconnected(&mut self, peer: PeerId) {
+        if let Some(state) = self.peer_states.get_mut(&peer) {
+            state.silent_pings = None;
+        }
         self.with_peer(peer, |entry| {
             entry.version = None;
             entry.round_trip = None;
@@ -270,7 +273,18 @@ impl Driver {
 
     fn on_gossip(&mut self, swarm: &mut Swarm<Behaviour>, event: gossipsub::Event) {
         match event {
+            gossipsub::Event::Message { propagation_source: from, message_id, message }
+                if message.topic.as_str() == probes::TOPIC =>
+            {
+                self.on_probe(&message.data);
+                let id = GossipId { message: message_id, source: from };
+                Self::on_answer(swarm, Answer::Validation(id, Validation::Ignore));
+            }
+            gossipsub::Event::Subscribed { peer_id, topic } if topic.as_str() == probes::TOPIC => {
+                self.expect_probes(peer_id);
+            }
             gossipsub::Event::Message { propagation_source: from, message_id, message } => {
+                self.note_gossip(from);
                 let body = Bytes::from(message.data);
                 let topic = message.topic.into_string();
                 let id = GossipId { message: message_id.clone(), source: from };
@@ -318,6 +332,7 @@ impl Driver {
                     state.failures = 0;
                 }
                 self.with_peer(event.peer, |entry| entry.round_trip = Some(round_trip));
+                self.check_probes(swarm, event.peer);
             }
             Err(ping::Failure::Unsupported) => {}
             Err(error) => {
