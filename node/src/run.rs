@@ -105,7 +105,7 @@ pub struct RunCommand {
     #[arg(long, value_name = "N")]
     cache_mib: Option<u32>,
     /// Use no wire version newer than N. During an upgrade, set it to the previous release's
-    /// version, so that you can still roll back [default: 1]
+    /// version, so that you can still roll back [default: 2]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,
     /// Directory with the network's proving keys. With it, a second process proves the network's

@@ -4,7 +4,7 @@
 //!
 //! | part | verified by |
 //! | --- | --- |
-//! | [`Opening`]: the header, the parts of the state root, all channels | a quorum's signatures, the state root, and rebuilding the channels' two tries |
+//! | [`Opening`]: the header, the parts of the state root, all channels | more signatures than can be false, the state root, and rebuilding the channels' two tries |
 //! | [`Manifest`]: an opening, the history, the decision | the history's commitment in the state root, and a quorum of commit votes |
 //! | [`StateChunk`] of accounts or objects | its own path to the root of its trie (see [`smt_trie::Span`]); object rows by the hashes in their leaves |
 //! | [`Outbox`] and its [`Backlog`]: credits that another shard has not consumed yet | the outbox's hash chain, backwards from its end |
@@ -41,7 +41,9 @@ use smt_trie::History;
 use smt_types::cut::Decision;
 use smt_types::header::{CertifiedHeader, ChannelChange, ChannelChanges, HeaderError};
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{Checker, Digest, Epoch, Rules, ShardAddress, Succession};
+use smt_types::{
+    Checker, Committee, Digest, Epoch, Rules, ShardAddress, SnapshotHeader, Succession,
+};
 use std::collections::BTreeMap;
 
 #[cfg(doc)]
@@ -50,11 +52,12 @@ use crate::ShardLedger;
 /// The maximum size of an encoded [`Manifest`], in bytes.
 pub const MAX_MANIFEST_BYTES: usize = MAX_MESSAGE_BYTES;
 
-/// A certified header, with the components of its state root and the shard's channels to all other
+/// A signed header, with the components of its state root and the shard's channels to all other
 /// shards.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Opening {
-    /// The header.
+    /// The header. It may only be [vouched for](CertifiedHeader::verify_vouched), because its
+    /// quorum may need the signature of the replica that fetches this state.
     pub certified: CertifiedHeader,
     /// The parts whose hash is the header's state root.
     pub parts: StateParts,
@@ -145,13 +148,12 @@ fn same(part: &'static str, got: Digest, want: Digest) -> Result<(), SnapshotErr
     if got == want { Ok(()) } else { Err(SnapshotError::Part { part, got, want }) }
 }
 
-/// `succession` has the shard's known committees.
-fn verify_header(
-    certified: &CertifiedHeader,
-    succession: &Succession,
-    checker: &dyn Checker,
-) -> Result<(), SnapshotError> {
-    let header = &certified.header;
+/// Returns the committee whose signatures count for `header`. `succession` has the shard's known
+/// committees.
+fn signers_of<'a>(
+    header: &SnapshotHeader,
+    succession: &'a Succession,
+) -> Result<&'a Committee, SnapshotError> {
     let committee = succession.at(header.epoch);
     match succession.hand_over_after(header.epoch) {
         Some(hand_over) if hand_over.header != *header => {
@@ -161,7 +163,7 @@ fn verify_header(
         None if header.committee != committee.element() => {
             Err(SnapshotError::Unknown(header.epoch))
         }
-        _ => Ok(certified.verify(committee, checker)?),
+        _ => Ok(committee),
     }
 }
 
@@ -178,7 +180,7 @@ impl Opening {
         succession: &Succession,
         checker: &dyn Checker,
     ) -> Result<(), SnapshotError> {
-        verify_header(&self.certified, succession, checker)?;
+        self.certified.verify_vouched(signers_of(&self.certified.header, succession)?, checker)?;
         let rules = self.certified.header.rules;
         if rules > Rules::NEWEST {
             return Err(SnapshotError::Rules(rules));

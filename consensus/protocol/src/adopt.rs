@@ -4,7 +4,7 @@
 //! To continue from a cut that it has not executed, a replica needs three things:
 //!
 //! - The cut's [`Decision`]. The next cut's value refers to the digest of the decided value.
-//! - The cut's certified header.
+//! - The cut's header. If it lacks its quorum, the replica signs it like one that it has computed.
 //! - The credits that the shard's outboxes still have to deliver.
 //!
 //! The replica's batches, its votes and everything else that it has signed stay unchanged in its
@@ -18,24 +18,26 @@ use smt_types::header::CertifiedHeader;
 use smt_types::{Epoch, ReplicaIndex, ShardAddress};
 
 /// Returns the writes that make `decision`, with the header `certified`, the newest cut in the
-/// store of replica `me`. `before` is the epoch of the store's newest cut so far.
+/// store of replica `me`. `before` is the epoch of the store's newest cut so far, and `quorum` the
+/// number of signatures that certify a header.
 #[must_use]
 pub fn cut(
     me: ReplicaIndex,
     before: Epoch,
+    quorum: usize,
     certified: &CertifiedHeader,
     decision: &Decision,
 ) -> Vec<Write> {
-    let CertifiedHeader { header, changes, .. } = certified;
+    let CertifiedHeader { header, changes, signatures } = certified;
     let epoch = header.epoch;
     let stored = StoredHeader { header: header.clone(), changes: changes.clone(), signed: None };
     let mut writes = vec![
         stored::CUTS.put(epoch, decision),
         stored::OWN_HEADERS.put(epoch, &stored),
-        stored::put_header(certified),
         stored::GAPS.put(epoch, &before),
         stored::FETCHED_POSITION.put((), &decision.value.log.end.position),
     ];
+    writes.extend((signatures.len() >= quorum).then(|| stored::put_header(certified)));
     // Store the peers' commit votes, as executing the cut would. Leave out our own vote, because
     // our record in `SEEN` must show only a vote that we cast while running on this store.
     let others = decision.commits.votes().filter(|vote| vote.replica != me);

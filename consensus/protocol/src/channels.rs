@@ -36,7 +36,7 @@ use crate::remote_headers::RemoteHeaders;
 use crate::stored::{self, Parcels};
 use inbox::Inbox;
 use smt_types::credit::{ChainPart, Channel, Credit, CreditBundle, MAX_PARCEL_CREDITS, Parcel};
-use smt_types::header::CertifiedHeader;
+use smt_types::header::{CertifiedHeader, ChannelChange};
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{Report, SourceCount};
 use smt_types::{Amount, CutValue, Epoch, ReplicaIndex, ShardAddress};
@@ -76,9 +76,16 @@ impl Offer<'_> {
 #[derive(Clone, Copy, Debug, Default)]
 struct SentHeader {
     epoch: Epoch,
-    /// The number of credits that we had sent as of this header.
+    /// The numbers of credits that we had sent and consumed as of this header.
     sent: u64,
+    received: u64,
     at: u64,
+}
+
+impl SentHeader {
+    fn new(epoch: Epoch, change: &ChannelChange, at: u64) -> SentHeader {
+        SentHeader { epoch, sent: change.sent.count, received: change.received.count, at }
+    }
 }
 
 /// The state of this shard's channels with all adjacent shards.
@@ -389,19 +396,21 @@ impl Channels {
         missing.extend(self.overdue_acknowledgements(cx).map(|ask| (ask, None)));
     }
 
-    /// Sends a newly certified header of ours, with any new credits, to each shard whose channel it
-    /// has changed.
+    /// Sends a newly certified header of ours, with any new credits, to each shard whose channel has
+    /// changed since the last one that we sent there.
     pub(crate) fn push_credits(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) {
         let epoch = certified.header.epoch;
         for change in certified.changes.0.iter() {
             let before = self.sent_headers.get(&change.peer).copied().unwrap_or_default();
-            if epoch <= before.epoch {
-                // This header is older than one that we have already sent to that shard, so skip
-                // it. That happens if a peer supplies signatures that a crash had lost.
+            let after = SentHeader::new(epoch, change, cx.now);
+            let is_news = (after.sent, after.received) != (before.sent, before.received)
+                || certified.header.is_closing();
+            // This header can be older than one that we have already sent to that shard, if a peer
+            // has supplied signatures that a crash had lost.
+            if epoch <= before.epoch || !is_news {
                 continue;
             }
-            self.sent_headers
-                .insert(change.peer, SentHeader { epoch, sent: change.sent.count, at: cx.now });
+            self.sent_headers.insert(change.peer, after);
             cx.write(stored::LAST_CHANGES.put(change.peer, &epoch));
             if let Some(to) =
                 cx.id.network.committee(change.peer).map(|committee| cx.id.counterpart(committee))
@@ -431,16 +440,14 @@ impl Channels {
             if let Some(ours) = own_header_for(cx.reader, here, peer)
                 && let Some(change) = ours.changes.with(peer)
             {
-                self.sent_headers.insert(
-                    peer,
-                    SentHeader { epoch: ours.header.epoch, sent: change.sent.count, at: cx.now },
-                );
+                self.sent_headers.insert(peer, SentHeader::new(ours.header.epoch, change, cx.now));
             }
         }
     }
 }
 
-/// Returns the newest certified header of shard `here` that lists its channels with `peer`.
+/// Returns a certified header of shard `here` that lists the last change of its channels with
+/// `peer`.
 #[must_use]
 pub fn own_header_for(
     reader: &dyn Reader,

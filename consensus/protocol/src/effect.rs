@@ -43,6 +43,9 @@ pub enum Input {
     /// The changes of keys, rules or budgets that this replica's operator approves from now on.
     /// They replace all earlier approvals, and are forgotten at a restart.
     Approve(Vec<Reconfiguration>),
+    /// The store now has the request ids of these epochs, for which the driver has committed so
+    /// many [missing rows](crate::requests::missing_rows).
+    Learned(std::ops::RangeInclusive<Epoch>, u64),
     /// A connection to this peer has been established.
     Met(NodeId),
     /// The programs thread has finished running the log entries of [`Effects::run`].

@@ -399,10 +399,13 @@ impl EpochState {
             missing
                 .extend(lacking.map(|entry| (Ask::Excerpt(entry.header, entry.bits.clone()), by)));
         }
-        let open = self.open_headers.first_key_value();
-        let open = open
-            .filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
-        missing.extend(open.map(|(epoch, _)| (Ask::Headers(*epoch), None)));
+        // The oldest header may never get its quorum, and state sync needs the newest.
+        let ends = [self.open_headers.first_key_value(), self.open_headers.last_key_value()];
+        for (epoch, open) in ends.into_iter().flatten() {
+            if cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)) {
+                missing.push((Ask::Headers(*epoch), None));
+            }
+        }
         // After our committee's last cut, we need the hand-over to continue with the next one.
         if self.is_closed(cx.id) && !self.header.is_end() {
             missing.push((cx.id.ask_hand_overs(), None));

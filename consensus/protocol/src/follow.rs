@@ -46,6 +46,10 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
                 stored::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
             entries.map(|entry| Message::Entry(Box::new(entry), None)).collect()
         }
+        Ask::LogBack { term, after, last } => {
+            let entries = stored::answer_entries_back(reader, *term, (*after, *last), ANSWER_BYTES);
+            entries.into_iter().map(|entry| Message::Entry(Box::new(entry), None)).collect()
+        }
         _ => Vec::new(),
     }
 }

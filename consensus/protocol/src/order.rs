@@ -30,6 +30,7 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::Token;
 use crate::fetch::Missing;
+use crate::planted::{Bug, planted};
 use crate::stored;
 use crate::timeouts::Wait;
 use backlog::Backlog;
@@ -177,7 +178,7 @@ impl Order {
         self.mempool.len()
     }
 
-    /// Appends a request for log entries to `missing` if the cut (`named`) or a client needs them,
+    /// Appends requests for log entries to `missing` if the cut (`named`) or a client needs them,
     /// or if peers seem to be ahead of us.
     pub(crate) fn missing(
         &self,
@@ -193,8 +194,23 @@ impl Order {
         let is_awaited = self.awaited.0 > ready.position && cx.now < self.awaited.1;
         let has_room = || !self.is_running() || !self.is_full(cx);
         let is_behind = (is_stalled || is_awaited || !self.log.proves(last)) && has_room();
-        if is_behind || named.any(|point| !self.log.proves(point)) {
-            missing.push((Ask::Log(self.log.cut().term, self.log.first_missing()), None));
+        let (term, is_needed) = (self.log.cut().term, named.any(|point| !self.log.proves(point)));
+        if is_behind || is_needed {
+            missing.push((Ask::Log(term, self.log.first_missing()), None));
+        }
+        // Conflicting entries may fill our positions or our memory, so also fetch backwards from
+        // what a quorum has vouched for (the rule "by-digest" in protocol.md).
+        if is_needed
+            && has_room()
+            && !planted(Bug::FetchOnlyForwards)
+            && let Some(last) = self.log.lacking()
+        {
+            // Choose the peer by the clock. Each answer leads to a new request, so a Byzantine peer
+            // that was always asked first could send us one entry at a time.
+            let turn = cx.now.checked_div(cx.wait_us(Wait::Answer)).unwrap_or(0);
+            let seat = turn.checked_rem(cx.id.committee.size() as u64).unwrap_or(0);
+            let ask = Ask::LogBack { term, after: ready.position, last };
+            missing.push((ask, u8::try_from(seat).ok().map(ReplicaIndex)));
         }
     }
 

@@ -147,6 +147,12 @@ impl Parts {
                 }
             }
             Ask::Log(term, position) => self.order.answer(cx, from, term, position),
+            Ask::LogBack { term, after, last } => {
+                let bytes = cx.id.params.answer_bytes;
+                for entry in stored::answer_entries_back(cx.reader, term, (after, last), bytes) {
+                    cx.send(from, Message::Entry(Box::new(entry), None));
+                }
+            }
             Ask::Cut(epoch) => {
                 if let Some(decision) = stored::decision(cx.reader, epoch) {
                     cx.send(from, Message::Decision(Box::new(decision)));

@@ -96,6 +96,12 @@ pub enum Bug {
     /// An id that is dated after its cut raises the floor of replicas that fetch the state. Tests
     /// "44 floors stay behind".
     FutureIdRaisesNewest,
+    /// Log entries are never requested by their digests. Tests the liar with two chains.
+    FetchOnlyForwards,
+    /// A state is served only under a certified header. Tests the runs with an absent replica.
+    ServeOnlyCertified,
+    /// Under rules 3 too, a header lists only what its cut has changed. Tests the same runs.
+    ListOnlyChanges,
     /// A new proposer ignores the prepared value in the view changes. Tests "agreement".
     IgnorePrepared,
     /// Votes are counted per batch: q votes certify every payment that anyone accepted. Tests
@@ -137,7 +143,7 @@ pub enum Bug {
 
 impl Bug {
     /// All bugs.
-    pub const ALL: [Bug; 44] = [
+    pub const ALL: [Bug; 47] = [
         Bug::IgnoreLock,
         Bug::LiveObjectState,
         Bug::CreditTwice,
@@ -169,6 +175,9 @@ impl Bug {
         Bug::IgnoreIdsInBatch,
         Bug::PruneWithoutFloor,
         Bug::FutureIdRaisesNewest,
+        Bug::FetchOnlyForwards,
+        Bug::ServeOnlyCertified,
+        Bug::ListOnlyChanges,
         Bug::IgnorePrepared,
         Bug::CountVotesPerBatch,
         Bug::NegativeIntermediates,

@@ -106,6 +106,7 @@ columns! {
     RequestSpan = 66,
     Written = 67,
     ArchivedEpochs = 68,
+    RequestGap = 69,
 }
 
 /// One durable change.

@@ -11,8 +11,10 @@ use crate::peer_clocks::ClockStatus;
 use crate::ports::{Ledger, Reader};
 use crate::replica::Replica;
 use crate::requests::Spent;
+use crate::stored;
 use crate::timeouts::RoundTrip;
 use smt_types::credit::Credit;
+use smt_types::header::CertifiedHeader;
 use smt_types::message::NodeId;
 use smt_types::{
     Address, Committee, Digest, Epoch, Lamport, LogHead, PaymentId, Reconfiguration, ReplicaIndex,
@@ -137,6 +139,14 @@ impl<L: Ledger> Replica<L> {
     #[must_use]
     pub fn uncertified(&self) -> u64 {
         self.parts.epoch.decided.0.saturating_sub(self.parts.epoch.newest_certified.0)
+    }
+
+    /// Returns the header under which to serve the state of `epoch`. That is the certified one,
+    /// unless its quorum is overdue (the rule "vouched" in protocol.md).
+    #[must_use]
+    pub fn state_header(&self, reader: &dyn Reader, epoch: Epoch) -> Option<CertifiedHeader> {
+        let vouched = || self.parts.epoch.vouched(&self.id, epoch, self.right.clock.stepped_at());
+        stored::HEADERS.get(reader, (self.me().shard, epoch)).or_else(vouched)
     }
 
     /// Returns the time of the newest decided cut, or of the genesis header before the first cut,

@@ -216,6 +216,9 @@ impl<L: Ledger> Replica<L> {
             Input::Confirm(token) => parts.order.on_confirm(&mut cx, token),
             Input::Await(position) => parts.order.on_await(&mut cx, position),
             Input::Approve(approved) => parts.epoch.approved = approved,
+            Input::Learned(epochs, rows) => {
+                parts.certify.index.requests.on_learned(&mut cx, epochs, rows)
+            }
             Input::Met(peer) => on_met(&mut cx, peer),
             // A decided cut may have been waiting for these results.
             Input::Ran(results) => {

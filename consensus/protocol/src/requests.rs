@@ -7,6 +7,9 @@
 //! all ids. So the invariant is that it knows every used id above its floor. Replicas have
 //! different floors, which is why ids are checked only when voting, and never when applying.
 //!
+//! State sync skips cuts, and so raises the floor too. A [`RequestGap`] keeps the earlier floor, to
+//! which the replica returns once the node has read the skipped ids from its history.
+//!
 //! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A
 //! voter also refuses a payment if the id that would revoke it is used.
 //!
@@ -17,7 +20,7 @@
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::{JoinedPayment, Reader, RequestKey, Write};
-use crate::stored::{REQUEST_SPAN, REQUESTS, RequestSpan};
+use crate::stored::{REQUEST_GAP, REQUEST_SPAN, REQUESTS, RequestGap, RequestSpan};
 use crate::table::Table;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{Address, Epoch, Payment, PaymentId, RequestId};
@@ -53,6 +56,17 @@ pub(crate) fn inherit(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<It
     let written = REQUESTS.scan(old).rows().map(|(key, payment)| REQUESTS.put(key, &payment));
     let span = REQUEST_SPAN.put((), &RequestSpan { epoch: Epoch(0), ..span });
     Some(written.chain([span]))
+}
+
+/// Returns the rows that `store` lacks for the ids of `payments`, which one cut has kept.
+pub fn missing_rows<'a>(
+    store: &'a dyn Reader,
+    payments: impl Iterator<Item = &'a Payment> + 'a,
+) -> impl Iterator<Item = Write> + 'a {
+    payments.filter_map(move |payment| {
+        let key = RequestKey::new(&payment.payer.address(), payment.used_id())?;
+        (!REQUESTS.has(store, key)).then(|| REQUESTS.put(key, &payment.id()))
+    })
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -137,6 +151,7 @@ struct Scanned {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
     span: RequestSpan,
+    gap: Option<RequestGap>,
     /// The ids that are later than `stored_us`, and all whose rows the store may lack.
     recent: Recent,
     /// The latest time that an id can have if it is only in the store.
@@ -161,7 +176,14 @@ impl Requests {
         let epoch = cx.ledger.epoch();
         let stored = REQUEST_SPAN.get(cx.reader, ());
         let (mut span, mut adopted) = (stored.unwrap_or_default(), Vec::new());
+        let mut gap = REQUEST_GAP.get(cx.reader, ());
         if stored.is_none_or(|span| span.epoch != epoch) {
+            // The ids of an earlier network are in none of this one's epochs.
+            let can_learn = span.epoch > Epoch(0) || cx.ledger.restarted_us() == 0;
+            let (after, floor_us) =
+                gap.map_or((epoch, span.floor_us), |it| (it.after, it.floor_us));
+            let wider = RequestGap { after: after.min(span.epoch), last: epoch, floor_us };
+            gap = (can_learn && span.epoch < epoch).then_some(wider);
             span.floor_us = span.floor_us.max(newest_us);
             let new = ahead.iter().filter(|(key, _)| !REQUESTS.has(cx.reader, *key));
             adopted.extend(new.map(|(key, payment)| REQUESTS.put(*key, payment)));
@@ -173,7 +195,22 @@ impl Requests {
             recent.insert(key, Use { payment, epoch });
         }
         let ahead = recent.len as u64;
-        Requests { span, recent, stored_us: newest_us, ahead, adopted, ..Requests::default() }
+        Requests { span, gap, recent, stored_us: newest_us, ahead, adopted, ..Requests::default() }
+    }
+
+    /// Handles [`Input::Learned`](crate::Input::Learned).
+    pub(crate) fn on_learned(&mut self, cx: &mut Cx<'_>, epochs: RangeInclusive<Epoch>, rows: u64) {
+        self.span.count = self.span.count.saturating_add(rows);
+        (self.oldest, self.scanned) = (RequestKey::default(), None);
+        if let Some(gap) = &mut self.gap
+            && epochs.start().0 <= gap.after.0.saturating_add(1)
+        {
+            gap.after = gap.after.max(*epochs.end());
+        }
+        if let Some(closed) = self.gap.take_if(|gap| gap.after >= gap.last) {
+            self.span.floor_us = closed.floor_us;
+        }
+        self.store_span(cx);
     }
 
     /// Reads the rows around a batch's old ids with one scan, if those ids are from the same two
@@ -277,7 +314,7 @@ impl Requests {
         let latest_us = cx.now.saturating_add(AHEAD_US_MAX);
         if self.span.floor_us > latest_us && cx.is_voting() {
             self.span.lowered_us = self.span.lowered_us.max(self.span.floor_us);
-            (self.span.floor_us, self.oldest) = (latest_us, RequestKey::default());
+            (self.span.floor_us, self.gap, self.oldest) = (latest_us, None, RequestKey::default());
         }
         self.store_span(cx);
     }
@@ -315,6 +352,7 @@ impl Requests {
             if !planted(Bug::PruneWithoutFloor) {
                 self.span.floor_us = self.span.floor_us.max(key.time_us());
             }
+            self.gap.iter_mut().for_each(|gap| gap.floor_us = gap.floor_us.max(key.time_us()));
             self.span.count = self.span.count.saturating_sub(1);
             self.recent.remove(&key);
             // Resume behind this key, because the reader shows the row until the step ends.
@@ -326,6 +364,9 @@ impl Requests {
 
     fn store_span(&self, cx: &mut Cx<'_>) {
         cx.write(REQUEST_SPAN.put((), &self.span));
+        if REQUEST_GAP.get(cx.reader, ()) != self.gap {
+            cx.write(self.gap.map_or(REQUEST_GAP.delete(()), |gap| REQUEST_GAP.put((), &gap)));
+        }
     }
 
     pub(crate) fn floor_us(&self) -> u64 {

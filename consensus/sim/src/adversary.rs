@@ -8,11 +8,13 @@
 //! | module | contains |
 //! | --- | --- |
 //! | `habits` | the moves, of which a seed draws a few |
+//! | `chains` | a sequencer that signs two chains of entries |
 //! | `forger` | the trait `Forge`, and the adversary's memory |
 //! | `values`, `messages` | its implementations for plain values, and for all messages |
 //! | `plausible` | what makes the fields of an invented record fit each other |
 //! | `signing` | the signatures of a forgery |
 
+mod chains;
 mod forger;
 mod habits;
 mod messages;
@@ -21,11 +23,13 @@ mod signing;
 mod values;
 
 pub use forger::{Name, Scene};
+pub use habits::{TOPICS, Topic};
 pub use messages::KINDS;
 
 use crate::keys::StandIn;
 use crate::random::Random;
 use crate::shape::{Owner, Shape};
+use chains::Chains;
 use forger::{Coalition, Forge, Forger, Taste, Variants};
 use habits::{Deed, Filter, Habit, Move};
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
@@ -106,6 +110,7 @@ pub struct Adversary {
     /// What happens to the messages of the liars' replicas.
     filters: Vec<Filter>,
     habits: Vec<Habit>,
+    chains: Option<Chains>,
     /// Whether the liars' replicas say nothing, so that the shard needs all of its honest members.
     is_mute: bool,
     /// Until this time the liars are honest.
@@ -145,6 +150,7 @@ impl Adversary {
         Adversary {
             filters,
             habits,
+            chains: Chains::draw(shape, &powers, seed),
             is_mute: may_leave && !powers.deludes && random.chance(500),
             begins_at: now + random.between(300_000, 1_800_000),
             dies_at: if dies { now + random.between(2_000_000, 10_000_000) } else { u64::MAX },
@@ -167,6 +173,7 @@ impl Adversary {
         let (liars, is_mute) = (self.coalition.keys.keys(), self.is_mute);
         let mut lines = vec![format!("liars {liars:?}, mute: {is_mute}")];
         lines.extend(self.dies_in.map(|kind| format!("dies in a {kind}")));
+        lines.extend(self.chains.iter().map(|chains| format!("{chains:?}")));
         lines.extend(self.filters.iter().map(|filter| format!("{filter:?}")));
         lines.extend(self.habits.iter().map(|habit| format!("{habit:?}")));
         lines
@@ -191,11 +198,15 @@ impl Adversary {
     /// A message has reached a liar.
     pub fn hear(&mut self, scene: Scene<'_>, message: &Message) -> Actions {
         self.coalition.heard.learn(message.clone());
+        if let Message::LogVote(_) = message {
+            self.extend_chains(scene);
+        }
         self.follow_habits(scene, Some(kind(message)))
     }
 
     /// Time has passed.
     pub fn act(&mut self, scene: Scene<'_>) -> Actions {
+        self.extend_chains(scene);
         self.follow_habits(scene, None)
     }
 
@@ -208,7 +219,9 @@ impl Adversary {
         message: &Rc<Message>,
     ) -> Actions {
         let has_begun = scene.now >= self.begins_at;
-        if has_begun && self.is_mute && self.signs_for(from) {
+        // An entry of its own would be a third chain, and give the liar away.
+        let is_replaced = self.chains.is_some() && kind(message) == "Entry";
+        if has_begun && (self.is_mute || is_replaced) && self.signs_for(from) {
             return Actions::default();
         }
         self.coalition.heard.learn(message.as_ref().clone());
@@ -218,6 +231,12 @@ impl Adversary {
         self.send(scene, recipients.iter().map(sent).collect(), active);
         self.filters = filters;
         self.take_actions()
+    }
+
+    fn extend_chains(&mut self, scene: Scene<'_>) {
+        if let Some(chains) = self.chains.as_mut().filter(|_| scene.now >= self.begins_at) {
+            self.actions.sent.extend(chains.extend(scene, &mut self.coalition));
+        }
     }
 
     fn take_actions(&mut self) -> Actions {

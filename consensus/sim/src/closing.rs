@@ -288,7 +288,7 @@ impl Scene {
     /// The network when the reports for the announcing cut are on their way. Payments between
     /// shards are in them.
     fn start(&self) -> Play {
-        let mut trial = Trial::new(&shape(self.level, self.replicas));
+        let mut trial = Trial::new(&shape(self.level, self.replicas).with_first_rules());
         let lab = &mut trial.lab;
         (self.replicas - self.dead..self.replicas).for_each(|node| lab.stop(node));
         let change = match self.change {

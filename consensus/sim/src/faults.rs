@@ -1,6 +1,7 @@
 //! Which faults a run uses, and how strongly: drawn per run (swarm testing), so that runs differ in
 //! kind.
 
+use crate::adversary::{TOPICS, Topic};
 use crate::random::Random;
 use smt_types::ShardAddress;
 
@@ -29,6 +30,8 @@ pub enum Outage {
     Quorum,
     /// All messages of these kinds are lost.
     Kinds(&'static [&'static str]),
+    /// One replica is down until it needs a state, and liars withhold all messages of a topic.
+    Absence(Topic),
 }
 
 /// Limits so small that a run fills them, as in [`smt_consensus::Params`].
@@ -398,6 +401,14 @@ impl Faults {
         }
         if has_liars && random.chance(300) {
             (self.quick_liars, self.link_max) = (true, random.pick(&[10_000, 40_000, 150_000]));
+        }
+    }
+
+    /// Lets half of the runs with fetched states end with an absence.
+    pub fn draw_absence(&mut self, random: &mut Random) {
+        if random.chance(500) && !self.hostile {
+            let outage = Outage::Absence(random.pick(&TOPICS));
+            (self.outage, self.deaths) = (Some((outage, 21_000_000)), false);
         }
     }
 

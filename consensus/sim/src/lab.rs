@@ -10,15 +10,17 @@ use crate::store::Store;
 use crate::watch::{Broken, Watch};
 use smt_consensus::config::Params;
 use smt_consensus::executor::Job;
+use smt_consensus::requests::missing_rows;
 use smt_consensus::verify::Refused;
 use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unordered};
 use smt_ledger::ShardLedger;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
-    Address, Amount, Canonical, Digest, Domain, Payment, PaymentId, Reconfiguration, ReplicaIndex,
-    Seq, SignedOperation, SignedPayment, hash,
+    Address, Amount, Canonical, Digest, Domain, Epoch, Payment, PaymentId, Reconfiguration,
+    ReplicaIndex, Seq, SignedOperation, SignedPayment, hash,
 };
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 /// One replica with its disk.
@@ -313,7 +315,7 @@ impl Lab {
         self.start(node);
     }
 
-    /// A replica adopts the newest cut of `source`, which must be later than its own and certified.
+    /// A replica adopts the newest cut of `source`, which must be later than its own and signed.
     pub fn fetch_state(&mut self, node: usize, source: usize) {
         let me = (self.replica(node).me(), self.replica(node).decided());
         assert!(me.1 < self.replica(source).decided(), "only a later state is adopted");
@@ -321,6 +323,14 @@ impl Lab {
         let state = Fetched::download(&self.shape.network, (replica.as_mut().unwrap(), store), me);
         state.unwrap().unwrap().install(&mut self.places[node].store);
         self.start(node);
+    }
+
+    /// A replica's history gets these epochs, whose cuts have kept `payments`.
+    pub fn learn(&mut self, node: usize, epochs: RangeInclusive<Epoch>, payments: &[&Payment]) {
+        let store = &mut self.places[node].store;
+        let rows: Vec<_> = missing_rows(&*store, payments.iter().copied()).collect();
+        store.write(&rows);
+        self.step(node, Input::Learned(epochs, rows.len() as u64));
     }
 
     /// The executor of a replica runs its oldest job. Returns whether it had one.

@@ -86,6 +86,12 @@ pub struct Shape {
 }
 
 impl Shape {
+    /// The same network, founded with rules 1 instead of the newest.
+    #[must_use]
+    pub fn with_first_rules(&self) -> Arc<Shape> {
+        cached(self.level, self.replicas, self.genesis.limits, self.network.routes, Rules::OBJECTS)
+    }
+
     /// The network that continues this one after its last cut. It has the same owners, and shards
     /// of at least this one's level.
     ///
@@ -163,19 +169,23 @@ pub fn shape_with(level: u8, replicas: usize, limits: Limits) -> Arc<Shape> {
 /// The same with other routes.
 #[must_use]
 pub fn shape_along(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Arc<Shape> {
+    cached(level, replicas, limits, routes, Rules::NEWEST)
+}
+
+fn cached(level: u8, replicas: usize, limits: Limits, routes: Routes, rules: Rules) -> Arc<Shape> {
     static SHAPES: Mutex<Vec<Arc<Shape>>> = Mutex::new(Vec::new());
     let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
-    let is_it = |shape: &&Arc<Shape>| {
-        (shape.level, shape.replicas, shape.genesis.limits, shape.network.routes)
-            == (level, replicas, limits, routes)
+    let is_it = |it: &&Arc<Shape>| {
+        (it.level, it.replicas, it.genesis.limits, it.network.routes, it.genesis.rules)
+            == (level, replicas, limits, routes, rules)
     };
     shapes.iter().find(is_it).cloned().unwrap_or_else(|| {
-        shapes.push(Arc::new(build(level, replicas, limits, routes)));
+        shapes.push(Arc::new(build(level, replicas, limits, routes, rules)));
         shapes[shapes.len() - 1].clone()
     })
 }
 
-fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
+fn build(level: u8, replicas: usize, limits: Limits, routes: Routes, rules: Rules) -> Shape {
     let shards: Vec<ShardAddress> = ShardAddress::all(level).collect();
     let mut owners: Vec<Owner> = Vec::new();
     let mut number = 0;
@@ -217,7 +227,7 @@ fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
         ),
         accounts: Bounded::truncated(accounts),
         faucets: Bounded::default(),
-        rules: Rules::OBJECTS,
+        rules,
         limits,
         fee_accounts: Bounded::truncated(fee_accounts),
         access: smt_types::Access::Open,

@@ -1,4 +1,4 @@
-//! State sync: a late replica fetches the state of a certified cut from a peer, and adopts it.
+//! State sync: a late replica fetches the state of a later cut from a peer, and adopts it.
 //!
 //! The state takes the same way as in the node, through the ledger's chunks and the protocol's
 //! writes. Only the choice of peers is left out, because the node's tests cover it with a liar.
@@ -38,7 +38,7 @@ impl Fetched {
 
         replica.ledger_mut().hold();
         let (certified, decision) =
-            stored::HEADERS.get(store, (shard, epoch)).zip(stored::decision(store, epoch)).unwrap();
+            replica.state_header(store, epoch).zip(stored::decision(store, epoch)).unwrap();
         let manifest = replica.ledger().held().unwrap().manifest(certified, decision);
         manifest.verify(&succession, checker).map_err(refused)?;
         let mut assembly = Assembly::new(manifest);
@@ -49,8 +49,8 @@ impl Fetched {
         let (manifest, ledger) =
             assembly.finish(network.limits, network.fee_account(shard)).map_err(refused)?;
 
-        let mut writes =
-            adopt::cut(me.replica, before, &manifest.opening.certified, &manifest.decision);
+        let (quorum, header) = (replica.committee().quorum(), &manifest.opening.certified);
+        let mut writes = adopt::cut(me.replica, before, quorum, header, &manifest.decision);
         for link in manifest.opening.channels.0.iter().filter(|link| link.sent.count > 0) {
             let (destination, consumed) = (link.peer, replica.consumed_by(link.peer));
             let shown_by = channels::own_header_for(store, shard, destination);

@@ -107,6 +107,7 @@ enum Event {
     Look,
     Probe,
     Outage,
+    Condemn { node: usize },
     NewGenesis,
     End,
 }
@@ -181,6 +182,8 @@ struct Node {
     flushing: bool,
     tick_at: u64,
     doom: Option<Doom>,
+    /// If set, it completes only so many more syncs, and then dies for good.
+    syncs_left: Option<u64>,
     /// Its messages go through the adversary of its shard.
     is_liar: bool,
     /// The adversary has, or has had, its key.
@@ -210,6 +213,7 @@ impl Node {
             flushing: false,
             tick_at: u64::MAX,
             doom: None,
+            syncs_left: None,
             is_liar: false,
             has_forged: false,
             pruner: Pruner::new(id.shard),
@@ -288,6 +292,8 @@ pub struct World {
     links: Vec<Vec<u64>>,
     /// Kinds of messages that an outage loses now.
     lost_kinds: &'static [&'static str],
+    /// Kinds of messages that liars withhold now.
+    withheld: adversary::Topic,
     /// Until when the links of a shard with all others are slow.
     slow_until: BTreeMap<ShardAddress, u64>,
     pace: pace::Pace,
@@ -421,6 +427,12 @@ impl World {
             limits,
             if routed { SHRUNK } else { Routes::STANDARD },
         );
+        let operators = seats::Operators::draw(seed, if siege { Some(false) } else { seats });
+        // Operators who replace seats may also raise the rules.
+        let shape = if operators.will_replace() { shape.with_first_rules() } else { shape };
+        if faults.fetches && !siege && restart.is_none() && !operators.will_replace() {
+            faults.draw_absence(&mut Random::new(seed.rotate_left(24) ^ 0xab5e));
+        }
         let mut nodes = Vec::new();
         for shard in &shape.shards {
             for replica in 0..shape.replicas {
@@ -464,6 +476,7 @@ impl World {
             lasting,
             running,
             lost_kinds: &[],
+            withheld: &[],
             slow_until: BTreeMap::new(),
             queue: BinaryHeap::new(),
             order: 0,
@@ -480,7 +493,7 @@ impl World {
             clubs: Vec::new(),
             tokens: Vec::new(),
             heard: BTreeMap::new(),
-            operators: seats::Operators::draw(seed, if siege { Some(false) } else { seats }),
+            operators,
             digest: digest.then_some(Digest::ZERO),
             log: trace.then(VecDeque::new),
             calm_epochs: Vec::new(),
@@ -646,6 +659,7 @@ impl World {
                 Event::CorrectClock { node } => self.correct_clock(node),
                 Event::Stray { shard, every, seq } => self.stray(shard, every, seq)?,
                 Event::Outage => self.outage(),
+                Event::Condemn { node } => self.condemn(node),
                 Event::NewGenesis => self.restart_network()?,
                 Event::Probe => {
                     if self.withstands()? {
@@ -665,6 +679,7 @@ impl World {
                     }
                     self.note_late();
                     self.fetch_states()?;
+                    self.learn_ids()?;
                     self.prune();
                     self.revive_liars();
                     if let Some(idle_at) = self.idle_at {

@@ -145,7 +145,7 @@ impl SnapshotHeader {
 }
 
 /// The state of the two channels between this shard and another shard, one for each direction,
-/// after an epoch in which at least one of the channels changed.
+/// after an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct ChannelChange {
     /// The other shard.
@@ -156,8 +156,9 @@ pub struct ChannelChange {
     pub received: Channel,
 }
 
-/// The channels that changed in an epoch, in ascending order of peer shard. The list is sent
-/// alongside the header, which commits to its digest.
+/// The channels that a header lists, in ascending order of peer shard: all under
+/// [`Rules::ALL_CHANNELS`] and in a closing header, and otherwise those that changed in its epoch.
+/// The list is sent alongside the header, which commits to its digest.
 #[derive(Clone, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct ChannelChanges(pub Bounded<ChannelChange, MAX_SOURCES>);
 

@@ -62,8 +62,10 @@ impl Rules {
     /// Rules that behave exactly like [`Rules::OBJECTS`]. They let node operators and tests
     /// practise a change of rules while objects are running.
     pub const DRILL: Rules = Rules(2);
+    /// The rules under which every header lists all channels.
+    pub const ALL_CHANNELS: Rules = Rules(3);
     /// The newest rules that this release supports.
-    pub const NEWEST: Rules = Rules::DRILL;
+    pub const NEWEST: Rules = Rules::ALL_CHANNELS;
 }
 
 number! {

@@ -13,7 +13,7 @@ use crate::cut::{CutVote, Decision, Proposal, ViewChange};
 use crate::evidence::{Evidence, SignedHeader};
 use crate::header::CertifiedHeader;
 use crate::limits::MAX_SHARDS;
-use crate::log::{Entry, LogCertificate, LogVote, SignedEntryHeader};
+use crate::log::{Entry, LogCertificate, LogPoint, LogVote, SignedEntryHeader};
 use crate::operation::SignedOperation;
 use crate::payment::SignedPayment;
 use crate::report::Report;
@@ -160,6 +160,16 @@ pub enum Ask {
     /// Requests the [applied records](Applied) of the batch with this header digest. Answer:
     /// `Applied`.
     Applied(Digest),
+    /// Requests a stretch of the log by the digest of its last entry. Answer: a bounded number of
+    /// `Entry` messages, newest first, so that each entry proves the next one.
+    LogBack {
+        /// The sequencer's [term](crate::log).
+        term: Epoch,
+        /// The position before the first one wanted.
+        after: u64,
+        /// The last entry wanted.
+        last: LogPoint,
+    },
 }
 
 /// A reading of a replica's wall clock. It is not signed, so it counts only as the reading of the
@@ -317,6 +327,13 @@ impl Message {
             Message::Excerpt(..) => "excerpt",
             Message::Cursor(_) => "cursor",
         }
+    }
+
+    /// Returns the first wire version that has this message. A peer with an earlier version would
+    /// count it as invalid.
+    #[must_use]
+    pub fn wire_version(&self) -> u16 {
+        if matches!(self, Message::Ask(Ask::LogBack { .. })) { 2 } else { 1 }
     }
 
     /// Returns whether this message names `committee`, or names no committee at all. Headers and

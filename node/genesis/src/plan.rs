@@ -25,6 +25,10 @@ use zeroize::Zeroizing;
 /// Maximum number of load accounts per shard.
 pub const LOAD_ACCOUNTS_MAX: u32 = 1_000_000;
 
+/// The rules with which a development network starts. Its genesis follows from its options and is
+/// rebuilt at each start, so other rules would lock stored networks out.
+pub(crate) const DEVELOPMENT_RULES: Rules = Rules::DRILL;
+
 /// The lowest `NetworkId` of a development network. They use the upper half of the range.
 pub const DEVELOPMENT_NUMBERS: u32 = 0x8000_0000;
 
@@ -169,7 +173,7 @@ impl Plan {
             committees: Bounded::truncated(committees.collect()),
             accounts: Bounded::truncated(money),
             faucets: Bounded::truncated(faucets),
-            rules: Rules::NEWEST,
+            rules: DEVELOPMENT_RULES,
             limits,
             access: self.access,
             currency: self.currency,
@@ -218,7 +222,7 @@ impl Plan {
             seed,
             (accounts, balance),
             named,
-            Rules::NEWEST,
+            DEVELOPMENT_RULES,
             limits,
             self.access,
         );

@@ -6,6 +6,7 @@
 use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
 use crate::limits::Wanted;
+use crate::plan::DEVELOPMENT_RULES;
 use serde::{Deserialize, Serialize};
 use smt_base::config::Broken;
 use smt_consensus::routes::DISTRICT_LEVELS;
@@ -13,7 +14,7 @@ use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{
-    Access, Amount, Bounded, Currency, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress,
+    Access, Amount, Bounded, Currency, Genesis, NetworkId, ReplicaIndex, ShardAddress,
 };
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -309,7 +310,7 @@ impl Shape {
             ),
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
-            rules: Rules::NEWEST,
+            rules: DEVELOPMENT_RULES,
             // `true` selects the defaults of a development network, which cap the price of storage.
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }
                 .limits(supply, true),

@@ -13,7 +13,8 @@ use std::process::Command;
 
 const VERSION_1: &str = include_str!("../vectors/store/version-1.txt");
 const UNRELEASED: &str = include_str!("../vectors/store/unreleased.txt");
-/// For each column, the number of rows that `VERSION_1` becomes, and a hash of what they mean.
+const VERSION_2: &str = include_str!("../vectors/store/version-2.txt");
+/// For each column, the number of frozen rows that it gets, and a hash of what they mean.
 const DECODED: &str = include_str!("../vectors/store/decoded.txt");
 
 const IDENTITY: &[u8] = b"an old store";
@@ -90,6 +91,9 @@ fn every_kind_of_row_of_version_1_still_means_the_same() {
     create_old(dir.path(), &old);
     let store = open(dir.path()).unwrap();
     assert_eq!(rows_of(&store).len(), old.len());
+    let mut new = WriteSet::new();
+    parse(VERSION_2).iter().for_each(|(column, key, value)| new.put(*column, key, value));
+    store.commit(new, Durability::Synced).unwrap();
     let mut lines = BTreeSet::new();
     for typed in smt_replica::all_rows() {
         let column = typed.column();

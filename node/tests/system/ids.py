@@ -4,7 +4,7 @@
 
 Forgotten ids never pay again, and the documented way out of `too_old` is safe. Then the example
 sdk/examples/plain/pay.py, which uses none of our code, pays 200 orders while it and a replica are
-killed at random.
+killed at random. In a second shard, a replica that has fetched the state learns the skipped ids.
 """
 
 import contextlib
@@ -31,16 +31,20 @@ ORDERS_BETWEEN_KILLS_MAX = 5
 
 
 class Net:
-    """One shard of four replicas, of which the first keeps an archive. `key` has the money."""
+    """One shard of four replicas, of which the first keeps an archive. `key` has the money.
 
-    def __init__(self, stack):
+    With `prunes`, epochs are short and soon pruned, and all replicas keep an archive.
+    """
+
+    def __init__(self, stack, prunes=False):
+        self.prunes = prunes
         self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.key, self.nodes = Key.make(), {}
         self.payer, ports = self.key.address(PREFIX), launcher.reserve_ports(2 * len(SEATS))
         self.urls = [f"http://{HOST}:{port}" for port in ports[1::2]]
         self.smt(
-            f"genesis --out net --shards 1 --replicas {len(SEATS)} --seed 1 --epoch-ms 500 "
-            f"--base-port {ports[0]} --account {self.payer}={FUNDS}"
+            f"genesis --out net --shards 1 --replicas {len(SEATS)} --seed 1 --base-port {ports[0]} "
+            f"--epoch-ms {100 if prunes else 500} --account {self.payer}={FUNDS}"
         )
         stack.callback(lambda: launcher.kill(*self.nodes.values()))
         for seat in SEATS:
@@ -57,8 +61,12 @@ class Net:
         keys = sorted(self.folder.glob("net/keys/*"))[seat]
         line = (
             f"run --genesis net/genesis.bin --address-book net/network.toml --keys {keys} "
-            f"--state state{seat} --retain-ids {RETAINED}" + " --archive archive" * (seat == 0)
+            f"--state state{seat} --retain-ids {RETAINED}"
         )
+        if self.prunes:
+            line += f" --retain-epochs 64 --archive archive{seat}"
+        elif seat == 0:
+            line += " --archive archive"
         log = self.folder / f"{seat}.log"
         self.nodes[seat] = launcher.start(*line.split(), cwd=self.folder, log=log)
 
@@ -67,6 +75,10 @@ class Net:
         params = {"address": self.payer, "ids": [id]}
         replies = [launcher.call(url, "smt_getRequests", params) for url in self.urls]
         return {reply and reply["requests"][0]["state"] for reply in replies}
+
+    def metric(self, seat, name):
+        values = launcher.metrics(self.urls[seat]).items()
+        return sum(value for key, value in values if key.partition("{")[0] == name)
 
     def sign(self, seq, payee, id):
         terms = Terms(address_bytes(payee, PREFIX), 1, b"")
@@ -181,13 +193,33 @@ def a_plain_client_pays_exactly_once(net):
     )
 
 
+def a_fetched_state_makes_no_id_too_old(net):
+    order, payee = new_id(), Key.make().address(PREFIX)
+    unused = net.states(order)
+    launcher.kill(net.nodes[3])
+    missed = net.wallet.pay(payee, 1, id=new_id(), timeout=60)
+    goal = net.metric(0, "smt_epoch") + 250
+    until("the others prune the missed cuts", lambda: net.metric(0, "smt_epoch") > goal, 1)
+    net.start(3)
+    until("it fetches the state", lambda: net.metric(3, "smt_states_fetched_total") > 0, 0.5)
+    until("it takes the open order again", lambda: net.states(order) == unused, 0.5)
+    errors = net.errors(net.sign(missed.seq + 1, payee, missed.request_id))
+    check(errors == {"id_used"}, f"all four know the id that it has missed: {errors}")
+    launcher.kill(net.nodes[2])
+    check(net.wallet.pay(payee, 2, id=order, timeout=60).seq == 1, "the order pays with its vote")
+
+
 def main():
     launcher.exit_on_signals()
-    with contextlib.ExitStack() as stack:
-        net = Net(stack)
-        for test in (forgotten_ids_never_pay_again, a_plain_client_pays_exactly_once):
-            test(net)
-            print(f"test ids {test.__name__} ... ok", flush=True)
+    for prunes, tests in (
+        (False, (forgotten_ids_never_pay_again, a_plain_client_pays_exactly_once)),
+        (True, (a_fetched_state_makes_no_id_too_old,)),
+    ):
+        with contextlib.ExitStack() as stack:
+            net = Net(stack, prunes)
+            for test in tests:
+                test(net)
+                print(f"test ids {test.__name__} ... ok", flush=True)
 
 
 if __name__ == "__main__":

@@ -49,7 +49,7 @@ impl Outbox {
             .ok_or(SnapshotError::Outbox(destination))?
             .sent;
         if let Some(certified) = shown_by {
-            super::verify_header(certified, succession, checker)?;
+            certified.verify(super::signers_of(&certified.header, succession)?, checker)?;
             let is_within_state = certified.header.epoch <= manifest.opening.certified.header.epoch;
             if !is_within_state
                 || certified.changes.with(destination).is_none_or(|change| change.sent != sent)

@@ -118,7 +118,10 @@ impl Certify {
             return Err(reject);
         }
         let queued = self.mempool.get(&slot).map(|pending| pending.id);
-        let other = queued.or_else(|| self.slots.get(&slot).and_then(|e| e.certified.or(e.lock)));
+        // A lock that we have given up stays until a cut voids its slot, which takes a rival.
+        let is_retried = |lock: &PaymentId| self.locks.refused_at(&slot.payer, lock).is_none();
+        let held = self.slots.get(&slot).and_then(|e| e.certified.or(e.lock.filter(is_retried)));
+        let other = queued.or(held);
         if let Some(other) = other.filter(|other| other != id) {
             return Err(Reject::SeqConflict { seq: slot.seq, other });
         }

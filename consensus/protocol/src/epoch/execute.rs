@@ -13,6 +13,7 @@ use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::UnindexedCut;
 use crate::parts::Parts;
+use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Joined, JoinedPayment, Known};
 use crate::table::PREFETCH_MAX;
 use crate::{invariant, stored};
@@ -20,7 +21,7 @@ use smt_types::credit::Credit;
 use smt_types::cut::{Decision, Phase};
 use smt_types::hash::{self, Domain};
 use smt_types::message::Message;
-use smt_types::{CutValue, Digest, Epoch, Reconfiguration, SnapshotHeader};
+use smt_types::{CutValue, Digest, Epoch, Reconfiguration, Rules, SnapshotHeader};
 
 pub(super) const PACE_US: u64 = 2_000;
 
@@ -179,11 +180,12 @@ impl Parts {
             cx.write(stored::SEEN.put(vote.replica, &vote));
         }
         let next = epoch.next_signer(cx.id, value.epoch);
-        // A header normally lists only the channels that its cut has changed. A closing header
-        // lists them all, because once a committee has closed, other shards accept only its last
-        // header as proof of credits.
-        let changes =
-            if next == epoch.header.next { snapshot.changes } else { cx.ledger.channels() };
+        // Before rules 3, a header lists only the channels that its cut has changed. A closing
+        // header always lists them all, because once a committee has closed, other shards accept
+        // only its last header as proof of credits.
+        let lists_all = next != epoch.header.next
+            || (cx.ledger.rules() >= Rules::ALL_CHANNELS && !planted(Bug::ListOnlyChanges));
+        let changes = if lists_all { cx.ledger.channels() } else { snapshot.changes };
         let header = SnapshotHeader {
             epoch: value.epoch,
             predecessor: epoch.header.digest(),

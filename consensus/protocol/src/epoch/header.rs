@@ -6,9 +6,10 @@
 //! To publish a header is to gossip it to the other shards of our triangle.
 
 use super::{EpochState, OPEN_HEADERS_MAX, OpenHeader};
-use crate::context::{Cx, Timer};
+use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Effect, Event, Ignored, Stage};
 use crate::parts::Parts;
+use crate::planted::{Bug, planted};
 use crate::ports::{Column, Write};
 use crate::stored::{self, StoredHeader};
 use crate::timeouts::Wait;
@@ -19,6 +20,9 @@ use smt_types::{Bounded, Digest, Epoch, PaymentId, SnapshotHeader, View};
 use std::collections::BTreeMap;
 
 const SIGNATURES_AHEAD: u64 = 4;
+
+/// How long a header waits for its quorum before a state is served without one, in microseconds.
+const QUORUM_WAIT_US: u64 = 2_000_000;
 
 impl EpochState {
     /// Stores a header that this replica has computed, and signs it if it may.
@@ -71,10 +75,33 @@ impl EpochState {
 
     /// Returns whether a signature counts towards a header's quorum. In a triad, the seat that is
     /// being replaced does not count for the closing header.
-    fn counts(&self, cx: &Cx<'_>, header: &SnapshotHeader, signature: &HeaderSignature) -> bool {
+    fn counts(&self, id: &Identity, header: &SnapshotHeader, signature: &HeaderSignature) -> bool {
         !header.is_closing()
             || header.epoch != self.decided
-            || Some(signature.replica) != self.left_out(cx.id)
+            || Some(signature.replica) != self.left_out(id)
+    }
+
+    /// Returns an open header with the signatures that count for it so far, at most a quorum.
+    fn with_signatures(&self, id: &Identity, open: &OpenHeader) -> CertifiedHeader {
+        let known = self.header_signatures.get(&open.header.epoch).into_iter().flatten();
+        let mut signatures: Vec<HeaderSignature> = (open.signed.iter())
+            .chain(known.map(|(_, signed)| signed))
+            .filter(|it| it.header == open.header && self.counts(id, &it.header, &it.signature))
+            .map(|signed| signed.signature.clone())
+            .take(id.committee.quorum())
+            .collect();
+        signatures.sort_unstable_by_key(|signature| signature.replica);
+        let (header, changes) = (open.header.clone(), open.changes.clone());
+        CertifiedHeader { header, changes, signatures: Bounded::truncated(signatures) }
+    }
+
+    /// Returns our header of `epoch` if it has lacked its quorum for a while, but is
+    /// [vouched for](CertifiedHeader::verify_vouched).
+    pub(crate) fn vouched(&self, id: &Identity, epoch: Epoch, now: u64) -> Option<CertifiedHeader> {
+        let is_late = |open: &&OpenHeader| now.saturating_sub(open.since) >= QUORUM_WAIT_US;
+        let header = self.with_signatures(id, self.open_headers.get(&epoch).filter(is_late)?);
+        let is_vouched = header.signatures.len() >= header.header.vouchers(&id.committee);
+        (is_vouched && !planted(Bug::ServeOnlyCertified)).then_some(header)
     }
 
     /// Records evidence against each replica that has signed two certified headers of one epoch,
@@ -161,12 +188,6 @@ impl Parts {
         let quorum = cx.id.committee.quorum();
         let Some(open) = self.epoch.open_headers.get(&epoch) else { return };
         let Some(known) = self.epoch.header_signatures.get(&epoch) else { return };
-        let same =
-            open.signed.iter().chain(known.values()).filter(|signed| signed.header == open.header);
-        let same = same.filter(|signed| self.epoch.counts(cx, &signed.header, &signed.signature));
-        let mut same: Vec<HeaderSignature> =
-            same.map(|signed| signed.signature.clone()).take(quorum).collect();
-        same.sort_unstable_by_key(|signature| signature.replica);
         let mut others: BTreeMap<Digest, usize> = BTreeMap::new();
         for signed in known.values().filter(|signed| signed.header != open.header) {
             let count = others.entry(signed.header.digest()).or_default();
@@ -177,15 +198,10 @@ impl Parts {
                 .diverge(cx, "a quorum signed another header for a cut this replica executed");
             return;
         }
-        if same.len() < quorum {
-            return;
+        let certified = self.epoch.with_signatures(cx.id, open);
+        if certified.signatures.len() >= quorum {
+            self.header_is_certified(cx, certified);
         }
-        let certified = CertifiedHeader {
-            header: open.header.clone(),
-            changes: open.changes.clone(),
-            signatures: Bounded::truncated(same),
-        };
-        self.header_is_certified(cx, certified);
     }
 
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
@@ -201,7 +217,8 @@ impl Parts {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
-        if !certified.signatures.iter().all(|signature| self.epoch.counts(cx, header, signature)) {
+        if !certified.signatures.iter().all(|signature| self.epoch.counts(cx.id, header, signature))
+        {
             cx.ignore(Ignored::LeftOut);
             return;
         }

@@ -78,7 +78,7 @@ impl Order {
     }
 
     /// Returns whether the entries that have not run here have reached their memory limit. A member
-    /// then accepts only entries that the cut in progress names.
+    /// then accepts only entries that the cut in progress needs.
     pub(super) fn is_full(&self, cx: &Cx<'_>) -> bool {
         let entries = self.entries.range(cx.ledger.ran().saturating_add(1)..);
         let arguments =

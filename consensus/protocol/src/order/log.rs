@@ -109,6 +109,8 @@ pub struct Log {
     fixed: Option<LogCertificate>,
     /// The newest entry known to be final, whether or not this replica holds it.
     last: LogPoint,
+    /// The end of the newest decided cut. `last` may be too far ahead to verify the chain from it.
+    covered: LogPoint,
     /// The newest final entry that this replica holds together with all earlier ones.
     ready: LogPoint,
     /// The newest entry that this replica has signed a commit vote for, or the end of the cut.
@@ -133,6 +135,7 @@ impl Log {
             votes: BTreeMap::new(),
             fixed: None,
             last: cut.end,
+            covered: cut.end,
             ready: cut.end,
             committed: cut.end,
             suspects: false,
@@ -190,32 +193,45 @@ impl Log {
     /// Returns the position from which to request entries from a peer.
     ///
     /// The peer's answer is limited in size, so it must begin with an entry that the log can
-    /// accept. The result is therefore the lower of two positions:
-    ///
-    /// - the first position at which the log holds no entry;
-    /// - the position at which the log lacks an entry that is known to be fixed, possibly because
-    ///   it holds a conflicting entry there.
-    ///
-    /// Conflicting entries are replaced from the newest backwards. Each replacement contains its
-    /// predecessor's digest, which reveals whether the predecessor must be replaced too.
+    /// accept. That is the [lacking](Log::lacking) one, unless an earlier position is empty.
     #[must_use]
     pub fn first_missing(&self) -> u64 {
         let gap = (self.ready.position.saturating_add(1)..u64::MAX)
             .find(|position| !self.entries.contains_key(position));
-        let known = [Some(self.last), self.fixed.as_ref().map(|certificate| certificate.point)];
+        self.lacking().map(|point| point.position).into_iter().chain(gap).min().unwrap_or_default()
+    }
+
+    /// Returns the lowest entry that is known to be fixed and that the log lacks, possibly because
+    /// it holds a conflicting entry there.
+    ///
+    /// Conflicting entries are replaced from the newest backwards. Each replacement contains its
+    /// predecessor's digest, which reveals whether the predecessor must be replaced too.
+    #[must_use]
+    pub fn lacking(&self) -> Option<LogPoint> {
         // Ignore a certificate that is older than the last cut. The log has dropped its entry, so
         // that entry would always seem to be missing. We would request it again and again, and
         // never get to the later entries.
-        let open = known.into_iter().flatten().filter(|point| point.position > self.ready.position);
-        let replaced = open.filter_map(|point| self.missing(point));
-        replaced.map(|point| point.position).chain(gap).min().unwrap_or_default()
+        let open = self.anchors().filter(|point| point.position > self.ready.position);
+        open.filter_map(|point| self.missing(point)).min()
+    }
+
+    /// Returns the entries that a quorum has vouched for, which fix all their predecessors too.
+    fn anchors(&self) -> impl Iterator<Item = LogPoint> {
+        let prepared = self.fixed.as_ref().map(|certificate| certificate.point);
+        [self.covered, self.last].into_iter().chain(prepared)
+    }
+
+    /// Returns whether the entry at `point` is known to be fixed, even if the log lacks it.
+    #[must_use]
+    pub fn is_fixed(&self, point: LogPoint) -> bool {
+        self.fixed_at(point.position) == Some(point.entry)
     }
 
     /// Returns whether this replica holds all entries up to `point` and knows that they are fixed.
     /// A report counts towards a cut only if its [`LogPoint`] passes this check.
     #[must_use]
     pub fn proves(&self, point: LogPoint) -> bool {
-        self.missing(point).is_none() && self.fixed_at(point.position) == Some(point.entry)
+        self.missing(point).is_none() && self.is_fixed(point)
     }
 
     /// Follows the hash chain back from `point` to `position`, or to the first entry that the log
@@ -251,8 +267,7 @@ impl Log {
         if self.is_triad() || position <= self.ready.position {
             return self.held_at(position);
         }
-        let tops = [Some(self.last), self.fixed.as_ref().map(|certificate| certificate.point)];
-        let mut fixed = tops.into_iter().flatten().map(|top| self.walk_back(top, position));
+        let mut fixed = self.anchors().map(|anchor| self.walk_back(anchor, position));
         fixed.find(|point| point.position == position).map(|point| point.entry)
     }
 
@@ -285,7 +300,7 @@ impl Log {
             return Taken::Ignored;
         }
         let other = self.held_at(position).filter(|held| *held != entry);
-        if other.is_none() || self.fixed_at(position) == Some(entry) {
+        if other.is_none() || self.is_fixed(placement.point) {
             self.entries.insert(position, placement);
             self.mark_final(self.last);
         }
@@ -481,6 +496,7 @@ impl Log {
     /// The newest entry up to `end` that this replica lacks.
     pub fn cover(&mut self, end: LogPoint) -> Result<(), LogPoint> {
         self.forked |= self.contradicts(end);
+        self.covered = end;
         self.mark_final(end);
         if let Some(missing) = self.missing(end) {
             return Err(missing);

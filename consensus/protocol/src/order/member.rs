@@ -169,7 +169,8 @@ impl Order {
     }
 
     /// Handles an entry from a peer. `first` is the sequencer's own vote. The `wanted` entries,
-    /// which the cut in progress needs, are accepted even beyond the memory limit.
+    /// which the cut in progress needs, are accepted even beyond the memory limit, and so are the
+    /// later entries that prove them.
     pub(crate) fn on_entry(
         &mut self,
         cx: &mut Cx<'_>,
@@ -212,7 +213,8 @@ impl Order {
                 return;
             }
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
-            let has_room = is_named_by_cut || !self.is_full(cx);
+            let is_proof = || wanted.last > self.log.ready().position && self.log.is_fixed(point);
+            let has_room = is_named_by_cut || !self.is_full(cx) || is_proof();
             if !has_room || !self.hold(cx, &entry) {
                 cx.ignore(if is_open { Ignored::Full } else { Ignored::Decided });
                 return;

@@ -110,6 +110,8 @@ crate::declare_rows! {
     pub REQUESTS in Request: RequestKey => PaymentId;
     /// Which request ids the store remembers.
     pub(crate) REQUEST_SPAN in RequestSpan: () => RequestSpan;
+    /// The epochs whose request ids the store may lack.
+    pub REQUEST_GAP in RequestGap: () => RequestGap;
 
     /// The entries of the log, by position and term.
     pub ENTRIES in Entry: (u64, Epoch) => Entry;
@@ -227,4 +229,15 @@ pub(crate) struct RequestSpan {
     /// The newest cut whose ids the store has.
     pub(crate) epoch: Epoch,
     pub(crate) count: u64,
+}
+
+/// The epochs whose request ids a store may lack, because state sync has skipped some of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct RequestGap {
+    /// The store has the ids up to this epoch.
+    pub after: Epoch,
+    /// The store has the ids of the epochs after this one.
+    pub last: Epoch,
+    /// The floor that applies once the store has all of them, in microseconds since 1970.
+    pub floor_us: u64,
 }

@@ -4,11 +4,12 @@ use super::columns::{
     CAUSED, ENTRIES, FIRST_ATTEMPTS, LOG_CUTS, LOG_VOTES, OBJECT_LOG, OUTCOMES, OUTPUTS,
 };
 use super::kept::decision;
+use crate::order::log::Placement;
 use crate::ports::{Reader, Write};
 use smt_types::log::{Entry, Item, LogVote};
 use smt_types::operation::{Outcome, Outputs};
 use smt_types::verdict::CallId;
-use smt_types::{Digest, Domain, Epoch, OperationId, Seq, hash};
+use smt_types::{Digest, Domain, Epoch, LogPoint, OperationId, Seq, hash};
 
 /// Returns all entries of a term from a position on.
 pub fn entries_from(
@@ -31,12 +32,34 @@ const ANSWER_ENTRIES: usize = 512;
 /// so they neither fill the answer nor cost time.
 #[must_use]
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
-    let (mut found, mut length) = (Vec::new(), 0usize);
-    for position in (position..=u64::MAX).take(ANSWER_ENTRIES) {
-        let Some(entry) = (length < bytes).then(|| ENTRIES.get(reader, (position, term))).flatten()
-        else {
-            break;
-        };
+    let entries = (position..=u64::MAX).map_while(|position| ENTRIES.get(reader, (position, term)));
+    one_answer(entries, bytes)
+}
+
+/// Like [`answer_entries`], but follows the hash chain back from `last`, down to the entry that
+/// comes `after` that position.
+#[must_use]
+pub fn answer_entries_back(
+    reader: &dyn Reader,
+    term: Epoch,
+    (after, mut last): (u64, LogPoint),
+    bytes: usize,
+) -> Vec<Entry> {
+    let next = || {
+        let entry = ENTRIES.get(reader, (last.position, term))?;
+        let placement = Placement::of(&entry.signed.header);
+        let is_wanted = placement.point == last && last.position > after;
+        last = placement.previous();
+        is_wanted.then_some(entry)
+    };
+    one_answer(std::iter::from_fn(next), bytes)
+}
+
+fn one_answer(entries: impl Iterator<Item = Entry>, bytes: usize) -> Vec<Entry> {
+    let (mut entries, mut found, mut length) = (entries.take(ANSWER_ENTRIES), Vec::new(), 0usize);
+    while length < bytes
+        && let Some(entry) = entries.next()
+    {
         length = length.saturating_add(borsh::object_length(&entry).unwrap_or(usize::MAX));
         found.push(entry);
     }

@@ -9,13 +9,17 @@ use smt_types::ReplicaIndex;
 
 /// Kinds of messages that act on the same state. An attack mostly needs several of them together,
 /// so a seed favours one topic. Any other kind is drawn too, but less often.
-pub(super) type Topic = &'static [Name];
+pub type Topic = &'static [Name];
 
 const PAYMENTS: Topic = &["Batch", "Certificate"];
 const SLOTS: Topic = &["Batch", "Certificate", "Applied", "Contested", "Report", "Excerpt"];
 const CUTS: Topic = &["Report", "Proposal", "CutVote"];
 const LOG: Topic = &["Operations", "Entry", "LogVote", "Standing"];
 const CREDITS: Topic = &["Credits", "Chain"];
+const HEADERS: Topic = &["HeaderSignature", "Header", "Credits"];
+
+/// The topics that liars may withhold as a whole.
+pub const TOPICS: [Topic; 4] = [SLOTS, CUTS, LOG, HEADERS];
 
 pub(super) fn draw_topic(powers: &Powers, shards: usize, random: &mut Random) -> Topic {
     let has_sequencer = powers.keys.contains_key(&ReplicaIndex(0));

@@ -152,6 +152,7 @@ enums! {
         Time(asked_us),
         Excerpt(header, bits),
         Applied(header),
+        LogBack { term, after, last },
     }
     Evidence {
         Batches(pair),

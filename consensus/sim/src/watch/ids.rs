@@ -13,6 +13,7 @@ use smt_types::payment::Intent;
 use smt_types::verdict::RanCall;
 use smt_types::{Address, Epoch, OperationId, Payment, PaymentId, RequestId};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 const ONCE: &str = "42 an id pays once";
 const KNOWN: &str = "43 a replica knows the ids above its floor";
@@ -45,6 +46,11 @@ impl Ids {
     #[must_use]
     pub fn is_used(&self, payment: &Payment) -> bool {
         self.used.contains_key(&(payment.payer.address(), payment.request))
+    }
+
+    /// The payments that have used ids in these epochs of any shard.
+    pub fn used_in(&self, epochs: RangeInclusive<Epoch>) -> impl Iterator<Item = PaymentId> {
+        self.used.values().filter(move |(_, epoch)| epochs.contains(epoch)).map(|(id, _)| *id)
     }
 
     /// An owner has signed a payment with this id.

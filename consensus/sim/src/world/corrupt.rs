@@ -130,6 +130,9 @@ impl World {
         let seat = NodeId { shard, replica: sent.from };
         let is_it = |node: &Node| node.me == seat && node.is_liar && !node.is_gone;
         let Some(from) = self.nodes.iter().position(is_it) else { return Ok(()) };
+        if self.withheld.contains(&adversary::kind(&sent.message)) {
+            return Ok(());
+        }
         self.count(if sent.is_forged { "forgery" } else { "message of a liar" });
         self.watch.hears(seat, &sent.message)?;
         if sent.is_forged && matches!(*sent.message, Message::Entry(..)) {

@@ -1,7 +1,6 @@
 //! Which replicas [fetch a state](crate::state_sync), from whom, and when they adopt it.
 
 use super::*;
-use smt_consensus::stored;
 
 impl World {
     /// Lets each replica that is far behind fetch a state, and now and then one that is hardly
@@ -33,7 +32,7 @@ impl World {
     }
 
     /// Whether `source` is a connected member of the shard of `node`, and rests on a durable cut
-    /// with a certified header.
+    /// with enough signatures.
     fn can_serve(&self, source: &Node, node: usize) -> bool {
         let (shard, Some(replica)) = (self.nodes[node].id.shard, &source.replica) else {
             return false;
@@ -45,7 +44,7 @@ impl World {
             && self.is_honest(source)
             && source.waiting.is_empty()
             && !replica.ledger().is_executing()
-            && stored::HEADERS.get(&source.store, (shard, replica.decided())).is_some()
+            && replica.state_header(&source.store, replica.decided()).is_some()
             && !self.blocked.keys().any(is_cut_off)
     }
 

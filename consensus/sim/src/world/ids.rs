@@ -4,7 +4,8 @@ use super::*;
 use crate::clients::Submission;
 use crate::wallets::{self, Wallet, new_id};
 use crate::watch::ids::FLOORS;
-use smt_consensus::requests::Spent;
+use smt_consensus::requests::{Spent, missing_rows};
+use smt_consensus::stored;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::payment::Intent;
 use smt_types::request::REQUEST_CALL_US;
@@ -115,6 +116,27 @@ impl World {
                 last.is_none_or(|it| !self.watch.ids.is_used(it) && self.watch.affords(it));
             is_open.then(|| format!("the wallet of {:?} waits for {last:?}", client.owner.address))
         })
+    }
+
+    /// Now and then a replica's history gets the next epoch that it has skipped, or all of them.
+    pub(super) fn learn_ids(&mut self) -> Result<(), Broken> {
+        let learns = |node: &Node| self.faults.ids.is_some() && node.replica.is_some();
+        for node in self.machines(|node| learns(node) && self.is_honest(node)) {
+            let Node { id, store, .. } = &mut self.nodes[node];
+            let Some(gap) = stored::REQUEST_GAP.get(&*store, ()) else { continue };
+            let first = Epoch(gap.after.0 + 1);
+            let Some(last) = self.pruning.pick(&[None, Some(first), Some(gap.last)]) else {
+                continue;
+            };
+            let payments = self.watch.ids.used_in(first..=last).map(|id| &self.watch.payments[&id]);
+            let payments = payments.map(|signed| &signed.payment);
+            let here = payments.filter(|payment| id.shard.contains(&payment.payer.address()));
+            let rows: Vec<_> = missing_rows(&*store, here).collect();
+            store.write(&rows);
+            self.count("learned ids");
+            self.step(node, Input::Learned(first..=last, rows.len() as u64))?;
+        }
+        Ok(())
     }
 
     /// Checks what the honest replicas know about ids.

@@ -123,12 +123,33 @@ impl World {
             let mut honest =
                 self.machines(|node| node.id.shard == committee.shard() && self.is_honest(node));
             self.lasting.shuffle(&mut honest);
-            for node in honest.into_iter().skip(committee.quorum()) {
-                self.stop(node, 0);
-                self.nodes[node].is_gone = true;
-                self.count("death");
-            }
+            honest.into_iter().skip(committee.quorum()).for_each(|node| self.kill(node));
         }
+    }
+
+    pub(super) fn kill(&mut self, node: usize) {
+        self.stop(node, 0);
+        self.nodes[node].is_gone = true;
+        self.count("death");
+    }
+
+    /// One honest replica is down for `length`, while the load ends and its peers prune. If the
+    /// committee bears that, another one dies shortly before it returns.
+    fn absence(&mut self, length: u64) {
+        let shard = self.lasting.pick(&self.honest_shards());
+        let mut honest = self.machines(|node| node.id.shard == shard && self.is_honest(node));
+        self.lasting.shuffle(&mut honest);
+        self.count("absence");
+        self.stop(honest[0], length);
+        if honest.len() > self.shape.network.committees[0].quorum() {
+            self.at(length - 5_000_000, Event::Condemn { node: honest[1] });
+        }
+    }
+
+    /// A replica will die at one of its next syncs. A death at a random time would seldom fall
+    /// between two steps of a cut.
+    pub(super) fn condemn(&mut self, node: usize) {
+        self.nodes[node].syncs_left = Some(self.lasting.below(8));
     }
 
     /// The planned time of faults is over. An outage may follow, and then they end.
@@ -150,6 +171,10 @@ impl World {
         match self.faults.outage {
             None => {}
             Some((Outage::Kinds(kinds), _)) => self.lost_kinds = kinds,
+            Some((Outage::Absence(withheld), _)) => {
+                self.withheld = withheld;
+                self.absence(length);
+            }
             Some((Outage::Quorum, _)) => {
                 let shard = self.lasting.pick(&self.honest_shards());
                 let members = self.machines(|node| node.id.shard == shard);

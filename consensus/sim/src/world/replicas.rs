@@ -164,6 +164,12 @@ impl World {
             self.stop(node, down);
             return;
         }
+        if sync && let Some(left) = &mut host.syncs_left {
+            if *left == 0 {
+                return self.kill(node);
+            }
+            *left -= 1;
+        }
         if !flushing {
             let wait = if sync { self.random.between(20, self.faults.sync) } else { 0 };
             self.at(wait, Event::Flush { node, life });

@@ -36,6 +36,10 @@ impl Operators {
         let left = if forced.unwrap_or(drawn) { random.between(1, 5) } else { 0 };
         Operators { random, left, approved: BTreeMap::new(), awaited: BTreeMap::new() }
     }
+
+    pub(super) fn will_replace(&self) -> bool {
+        self.left > 0
+    }
 }
 
 impl World {

@@ -85,6 +85,7 @@ impl World {
 
     pub(super) fn calm_down(&mut self) {
         (self.calm, self.end, self.lost_kinds) = (true, self.now, &[]);
+        self.withheld = &[];
         self.repent();
         self.blocked.clear();
         for node in 0..self.nodes.len() {

@@ -4,7 +4,7 @@ mod calls;
 
 use crate::restart::{Exports, execute, exports, newest};
 use smt_consensus::requests::Spent;
-use smt_consensus::{Ledger as _, Stage};
+use smt_consensus::{Ledger as _, Stage, stored};
 use smt_restart::report::Reason;
 use smt_restart::{Choices, LastCut, RestartError};
 use smt_sim::lab::{Lab, Mail, pay};
@@ -13,7 +13,7 @@ use smt_sim::wallets::attempt;
 use smt_sim::{forge, keys};
 use smt_types::message::Message;
 use smt_types::payment::Intent::{self, Cancel, Pay, Revoke};
-use smt_types::{Payment, RequestId, Seq, SignedPayment};
+use smt_types::{Epoch, Payment, RequestId, Seq, SignedPayment};
 use std::sync::Arc;
 
 const SECOND: u64 = 1_000_000;
@@ -254,6 +254,67 @@ fn a_lock_whose_id_is_too_old_for_others_sleeps_and_its_payer_goes_on() {
         // The first attempt contests the locked slot, which a cut then voids.
         assert!((0..4).any(|_| pays(&mut lab, 2, &old, Revoke)), "{refusing} refuse");
         assert_eq!(lab.balance(0, &old.payer.address()), START);
+    }
+}
+
+#[test]
+fn the_payment_after_a_refused_id_waits_only_for_a_cut() {
+    for gateway in [2, 3] {
+        let (mut lab, old) = forgetful(2);
+        assert!(!pays(&mut lab, 2, &old, Pay));
+        // The first attempt contests the locked slot, which a cut then voids.
+        let fresh = order(&lab, 1, lab.now);
+        assert!(!pays(&mut lab, gateway, &fresh, Pay) && pays(&mut lab, gateway, &fresh, Pay));
+    }
+}
+
+/// Replica `node` misses the payment of a fresh order, and then adopts a state. Returns that order.
+fn skip_a_payment(lab: &mut Lab, node: usize) -> Payment {
+    lab.stop(node);
+    let paid = order(lab, 0, lab.now);
+    assert!(pays(lab, 3, &paid, Pay));
+    sync(lab, node);
+    lab.live(2 * SECOND, |_| true);
+    paid
+}
+
+#[test]
+fn a_replica_lowers_its_floor_once_it_has_learned_all_skipped_ids() {
+    let mut lab = Lab::with(0, 4);
+    lab.live(2 * SECOND, |_| true);
+    let (open, first) = (order(&lab, 1, lab.now), Epoch(lab.replica(0).decided().0 + 1));
+    let paid = [(); 2].map(|()| skip_a_payment(&mut lab, 0));
+    let gap = stored::REQUEST_GAP.get(&lab.places[0].store, ()).unwrap();
+    assert!(gap.after < first, "one gap covers both states");
+    let (start, middle) = (Epoch(gap.after.0 + 1), Epoch(first.0 + 3));
+
+    // Neither the later epochs alone nor the earlier ones are enough.
+    lab.learn(0, middle..=gap.last, &[&paid[1]]);
+    assert_eq!(spent(&lab, 0, &open), Some(Spent::TooOld));
+    lab.learn(0, start..=middle, &[&paid[0]]);
+    lab.live(SECOND, |_| true);
+    lab.restart(0);
+    assert_eq!(spent(&lab, 0, &open), Some(Spent::TooOld));
+    lab.learn(0, middle..=gap.last, &[&paid[1]]);
+    for _ in 0..2 {
+        lab.live(2 * SECOND, |_| true);
+        assert_eq!((lab.replica(0).id_floor_us(), spent(&lab, 0, &open)), (0, None));
+        assert!(paid.iter().all(|order| matches!(spent(&lab, 0, order), Some(Spent::By(_)))));
+        lab.restart(0);
+    }
+}
+
+#[test]
+fn learning_does_not_lower_the_floor_below_a_forgotten_id_or_an_earlier_network() {
+    let (lab, old) = forgetful(1);
+    let mut later = restarted(&lab);
+    // The new network's replica has executed no cut when it fetches the state.
+    later.stop(0);
+    for mut lab in [lab, later] {
+        let paid = skip_a_payment(&mut lab, 0);
+        let newest = lab.replica(0).decided();
+        lab.learn(0, Epoch(1)..=newest, &[&paid]);
+        assert_eq!(spent(&lab, 0, &old), Some(Spent::TooOld));
     }
 }
 

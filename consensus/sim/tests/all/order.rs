@@ -2,11 +2,11 @@
 //! `smt-sim order` goes deeper.
 
 use smt_consensus::order::failover::{NoCut, next_cut};
-use smt_consensus::order::log::{Counted, Log, LogReport, OPEN_MAX, Placement, Taken};
+use smt_consensus::order::log::{Counted, Log, LogReport, OPEN_MAX, Placement, Taken, UNCUT_MAX};
 use smt_sim::order::{Bounds, search};
 use smt_sim::shape::shape;
 use smt_types::cut::Phase;
-use smt_types::log::LogVote;
+use smt_types::log::{LogCertificate, LogVote};
 use smt_types::{Digest, Epoch, LogHead, LogPoint, ReplicaIndex, Signature};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,6 +53,20 @@ fn vote(position: u64, kind: u8, replica: u8) -> LogVote {
         replica,
         signature: Signature([0; 64]),
     }
+}
+
+/// The newest quorum is for an entry that the log may not accept before it has executed a cut.
+#[test]
+fn a_decided_cut_displaces_a_rival_however_far_the_log_has_gone_on() {
+    let mut log = log(4, 1, LogHead::default());
+    log.take(placement(1, 2));
+    let LogVote { committee, term, point: far, .. } = vote(2 * UNCUT_MAX, 1, 0);
+    let votes = Default::default();
+    log.prove(LogCertificate { committee, term, point: far, phase: Phase::Commit, votes });
+    assert_eq!(log.cover(point(1, 1)), Err(point(1, 1)));
+    assert_eq!(log.lacking(), Some(point(1, 1)));
+    log.take(placement(1, 1));
+    assert_eq!(log.cover(point(1, 1)), Ok(()));
 }
 
 #[test]

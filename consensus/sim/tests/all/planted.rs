@@ -45,6 +45,7 @@ fn caught(bug: Bug) -> Option<String> {
     let (plain, siege) = (Options::default(), Options::siege());
     let small = Options { small: true, ..plain };
     let ids = Options { ids: true, fetch: true, ..small };
+    let three_shards = Options { level: Some(1), seats: Some(false), seconds: 5, ..small };
     let by_seed = |oracle, options, known| by_seed(bug, oracle, options, known);
     match bug {
         Bug::IgnoreLock => by_seed("1 ", plain, 5),
@@ -65,7 +66,7 @@ fn caught(bug: Bug) -> Option<String> {
         Bug::LongBackOff => by_seed("24 ", plain, 179),
         Bug::ForgetLaneEarly => by_seed("25 ", plain, 0),
         // Wallets leave many more locks behind that can never get a certificate.
-        Bug::KeepLockedBatches => by_seed("28 ", Options { ids: true, ..small }, 81),
+        Bug::KeepLockedBatches => by_seed("28 ", Options { ids: true, ..small }, 69),
         Bug::ConsumeBeyondSupply => by_seed("30 ", small, 21),
         Bug::ChargeObjectForCaller => by_seed("33 ", plain, 1),
         Bug::IgnoreRates => by_seed("34 ", plain, 5),
@@ -82,11 +83,14 @@ fn caught(bug: Bug) -> Option<String> {
         Bug::IgnoreIdsInBatch => by_seed("42 ", ids, 0),
         Bug::PruneWithoutFloor => by_seed("43 ", ids, 0),
         Bug::FutureIdRaisesNewest => by_seed("44 ", ids, 5),
-        Bug::IgnorePrepared => by_seed("agreement", plain, 26),
+        Bug::FetchOnlyForwards => by_seed("37 cuts", siege, 47),
+        Bug::ServeOnlyCertified => by_seed("24 ", Options { fetch: true, ..small }, 172),
+        Bug::ListOnlyChanges => by_seed("progress", Options { fetch: true, ..three_shards }, 359),
+        Bug::IgnorePrepared => by_seed("agreement", plain, 17),
         Bug::CountVotesPerBatch => by_seed("certificate on quorum", plain, 0),
-        Bug::NegativeIntermediates => by_seed("no evidence", plain, 7),
+        Bug::NegativeIntermediates => by_seed("no evidence", plain, 10),
         Bug::VoidOnlyIfAllList => by_seed("unlock", siege, 7),
-        Bug::DeliverBeforeCut => by_seed("no panic", Options { seconds: 5, ..plain }, 0),
+        Bug::DeliverBeforeCut => by_seed("no panic", Options { seconds: 5, ..plain }, 7),
         Bug::AskOneOnly => seeds(bug, 63)
             .find_map(|seed| Some(format!("survivors {seed}: {}", survivors::run(seed).err()?))),
         Bug::LeaveOutOfNine => by_schedule("progress", closings::calm("nine-rotated")),

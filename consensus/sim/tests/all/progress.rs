@@ -3,9 +3,11 @@
 mod clocks;
 mod cuts;
 mod distance;
+mod headers;
 mod liars;
 mod locks;
 mod recovery;
+mod rivals;
 mod room;
 mod sources;
 
@@ -14,7 +16,7 @@ use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add, expiring};
 use smt_sim::keys::{StandIn, public_key};
 use smt_sim::lab::{Lab, pay};
-use smt_sim::shape::Owner;
+use smt_sim::shape::{Owner, shape};
 use smt_sim::{forge, survivors};
 use smt_types::credit::{ChainPart, Channel, CreditBundle, Parcel, Stretch};
 use smt_types::cut::{CutVote, Phase};

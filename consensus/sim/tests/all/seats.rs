@@ -73,7 +73,7 @@ fn an_approval_that_stays_or_is_sent_again_changes_nothing() {
 
 #[test]
 fn changes_that_are_approved_at_once_are_made_one_after_another() {
-    let mut trial = Trial::new(&shape(0, 3));
+    let mut trial = Trial::new(&shape(0, 3).with_first_rules());
     let [(one, first), (_, rival), (two, second)] = [1, 1, 2].map(|old| trial.lab.newcomer(old));
     trial.approve(&[first, rival, second, Reconfiguration::Rules(Rules::DRILL)]);
     trial.call(0);
@@ -489,7 +489,7 @@ fn unknown_rules_stop_a_replica_that_says_what_it_needs() {
             "{:?}",
             replica.voting()
         );
-        assert_eq!((replica.decided(), replica.rules()), (Epoch(1), Rules::OBJECTS));
+        assert_eq!((replica.decided(), replica.rules()), (Epoch(1), Rules::NEWEST));
         assert_eq!(stored::retired(&lab.places[node].store), None, "a later release may vote");
     }
 }

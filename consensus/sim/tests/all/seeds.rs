@@ -122,7 +122,9 @@ fn seeds_with_wallets_pass(count: u64, seconds: u64) {
         Options { restart: true, ..ids },
     ];
     let totals = kinds.map(|options| sweep_from_zero(count, options));
-    for event in ["burst of a wallet", "id too old", "finding: ran", "finding: never"] {
+    for event in
+        ["burst of a wallet", "id too old", "learned ids", "finding: ran", "finding: never"]
+    {
         assert!(totals.iter().any(|it| it.faults.contains_key(event)), "no seed has a {event}");
     }
 }

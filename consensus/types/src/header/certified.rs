@@ -48,7 +48,7 @@ impl HeaderSignature {
 pub struct CertifiedHeader {
     /// The header.
     pub header: SnapshotHeader,
-    /// The outboxes and cursors that changed in the header's epoch.
+    /// The outboxes and cursors that the header lists.
     pub changes: ChannelChanges,
     /// The signatures of a quorum.
     pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
@@ -61,12 +61,12 @@ pub enum HeaderError {
     /// The header names another network, shard or committee.
     #[error("header of shard {0} names another network or committee")]
     Foreign(ShardAddress),
-    /// The header does not have exactly q distinct signers in ascending order.
+    /// The header does not have the required number of distinct signers in ascending order.
     #[error("header carries {got} signatures, {want} distinct ones in ascending order are needed")]
     Signers {
         /// The number of signatures that the header has.
         got: usize,
-        /// The number of signatures in a quorum.
+        /// The number of signatures that it needs.
         want: usize,
     },
     /// A signature does not verify.
@@ -87,10 +87,30 @@ impl CertifiedHeader {
     /// # Errors
     /// A [`HeaderError`] for the first check that fails. A header of epoch 0 is always refused.
     pub fn verify(&self, committee: &Committee, checker: &dyn Checker) -> Result<(), HeaderError> {
-        if !self.changes.is_well_formed() || self.changes.digest() != self.header.links {
-            return Err(HeaderError::Links);
-        }
+        self.check_links()?;
         self.header.check_quorum(&self.signatures, committee, checker)
+    }
+
+    /// Like [`CertifiedHeader::verify`], but it is enough that the header is *vouched* for: more
+    /// replicas have signed it than may be Byzantine, so an honest one has computed it. Only state
+    /// sync accepts such a header.
+    ///
+    /// # Errors
+    /// As for [`CertifiedHeader::verify`].
+    pub fn verify_vouched(
+        &self,
+        committee: &Committee,
+        checker: &dyn Checker,
+    ) -> Result<(), HeaderError> {
+        self.check_links()?;
+        let want = self.signatures.len().max(self.header.vouchers(committee));
+        let want = want.min(committee.quorum());
+        self.header.check_signers(&self.signatures, want, committee, checker)
+    }
+
+    fn check_links(&self) -> Result<(), HeaderError> {
+        let fits = self.changes.is_well_formed() && self.changes.digest() == self.header.links;
+        if fits { Ok(()) } else { Err(HeaderError::Links) }
     }
 }
 
@@ -105,6 +125,16 @@ impl SnapshotHeader {
         }
     }
 
+    /// Returns how many signatures [vouch](CertifiedHeader::verify_vouched) for this header. A
+    /// triad's closing header needs its quorum, because the replaced seat's key may be stolen.
+    #[must_use]
+    pub fn vouchers(&self, committee: &Committee) -> usize {
+        match committee.liars_max() {
+            0 if self.is_closing() => committee.quorum(),
+            liars => liars.saturating_add(1),
+        }
+    }
+
     /// Verifies that this header is well formed, and that `signatures` are the double signatures of
     /// q replicas of `committee`.
     ///
@@ -116,13 +146,22 @@ impl SnapshotHeader {
         committee: &Committee,
         checker: &dyn Checker,
     ) -> Result<(), HeaderError> {
+        self.check_signers(signatures, committee.quorum(), committee, checker)
+    }
+
+    fn check_signers(
+        &self,
+        signatures: &[HeaderSignature],
+        want: usize,
+        committee: &Committee,
+        checker: &dyn Checker,
+    ) -> Result<(), HeaderError> {
         if !self.is_of(committee) {
             return Err(HeaderError::Foreign(self.shard));
         }
         if self.epoch == Epoch(0) {
             return Err(HeaderError::Genesis(self.shard));
         }
-        let want = committee.quorum();
         if signatures.len() != want || !ascends(signatures, |s| s.replica) {
             return Err(HeaderError::Signers { got: signatures.len(), want });
         }

@@ -10,6 +10,7 @@
 
 pub(crate) mod ancestors;
 mod fill;
+mod ids;
 mod index;
 mod seal;
 

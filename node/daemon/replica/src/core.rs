@@ -16,13 +16,14 @@
 use crate::disk_space::{DiskSpace, free_bytes};
 use crate::events::Events;
 use crate::gauges::Gauges;
+use crate::gossip::is_old;
 use crate::handle::Status;
 use crate::hierarchy::topic;
 use crate::indexer::Indexer;
 use crate::job::{Adoption, Job, Question};
 use crate::operations::Waiting;
 use crate::payments::{Checked, Replies, Room};
-use crate::peers::{Contact, PeerBook};
+use crate::peers::{Contact, PROTOCOL_VERSION_MIN, PeerBook};
 use crate::programs::Programs;
 use crate::slow_steps::{Phase, SlowSteps, Stopwatch};
 use crate::sync::{self, StateServer};
@@ -234,7 +235,11 @@ impl Core {
                 None
             }
             // No sender waits for an answer to these jobs.
-            Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
+            Job::Evidence(..)
+            | Job::Met(_)
+            | Job::Await(_)
+            | Job::Approve(_)
+            | Job::Learned(..) => None,
             // Dropping the reply channels tells the clients that this replica is unavailable.
             Job::Operate(_) | Job::Confirm(_) => None,
             Job::Submit(calls) => {
@@ -300,6 +305,7 @@ impl Core {
             Job::Ask(question) => {
                 self.questions.push(question);
             }
+            Job::Learned(epochs, rows) => self.apply_input(Input::Learned(epochs, rows), effects),
             Job::Met(node) => self.apply_input(Input::Met(node), effects),
             Job::Sync(ask, reply) => {
                 self.sync_requests.push((ask, reply));
@@ -508,6 +514,7 @@ impl Core {
         for effect in effects {
             match (effect, &self.queries) {
                 (Effect::Send(_, Message::Ask(ask)), _) if self.is_left_to_stream(ask) => {}
+                (Effect::Send(to, message), _) if !self.is_understood(message, *to) => {}
                 // If the queue is full, the request is dropped and the core repeats it later.
                 (Effect::Send(to, Message::Ask(ask)), Some(queries)) => {
                     drop(queries.try_send((*to, ask.clone())))
@@ -523,7 +530,7 @@ impl Core {
                         outgoing.entry(NodeId { replica, ..me }).or_default().push(body.clone());
                     }
                 }
-                (Effect::Publish(header), None) => {
+                (Effect::Publish(header), None) if !is_old(&header.header, self.clock.now()) => {
                     // In a network of one shard there is no other shard to publish the header to.
                     let Some(triangle) = header.header.shard.parent() else { continue };
                     let body = Bytes::from(hierarchy::Message::Header(header.clone()).to_bytes());
@@ -542,15 +549,21 @@ impl Core {
         }
     }
 
+    /// Returns whether the wire version that we speak with `to` has this message.
+    fn is_understood(&self, message: &Message, to: NodeId) -> bool {
+        let spoken = || self.swarm.version(&self.peer_book.peer(to)?);
+        message.wire_version() <= PROTOCOL_VERSION_MIN || spoken() >= Some(message.wire_version())
+    }
+
     /// Returns whether a request can be skipped because the stream task, which downloads decided
     /// cuts in order, is fetching the same data. If the stream fails, the core repeats the request.
     fn is_left_to_stream(&self, ask: &message::Ask) -> bool {
-        use message::Ask::{Batch, Chain, Cut, Excerpt, Log};
+        use message::Ask::{Batch, Chain, Cut, Excerpt, Log, LogBack};
         match ask {
             // A follower always gets its cuts from the stream.
             Cut(_) if self.queries.is_some() => true,
             // These request a cut or its parts: payments, log entries, or credits (`Chain`).
-            Cut(_) | Batch(_) | Excerpt(..) | Log(..) | Chain { .. } => {
+            Cut(_) | Batch(_) | Excerpt(..) | Log(..) | LogBack { .. } | Chain { .. } => {
                 self.gauges.is_streaming(self.clock.now())
             }
             _ => false,

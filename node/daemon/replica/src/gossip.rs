@@ -8,13 +8,13 @@
 //! relay valid messages that its peers need.
 
 use crate::handle::ReplicaHandle;
-use crate::hierarchy::{BYTES_MAX, enqueue, topic};
+use crate::hierarchy::{enqueue, topic};
 use crate::job::{Job, Taken};
 use smt_base::clock::Clock;
-use smt_gossip::Validation;
+use smt_gossip::{GOSSIP_BODY_BYTES_MAX, Validation};
 use smt_hierarchy::{self as hierarchy, Attestations, is_in};
 use smt_types::message::{Message, NodeId};
-use smt_types::{Canonical, Digest, Epoch, ShardAddress};
+use smt_types::{Canonical, Digest, Epoch, ShardAddress, SnapshotHeader};
 use std::collections::{BTreeMap, BTreeSet};
 use tracing::debug;
 
@@ -28,6 +28,16 @@ const ROUNDS: (u64, u64) = (8, 1);
 /// A header with at least this many signatures is verified with `block_in_place`, because verifying
 /// it would otherwise delay the other tasks on the same tokio worker.
 const MANY_SIGNERS: usize = 4;
+
+/// The age up to which a header is gossiped, in microseconds.
+const HEADER_AGE_US_MAX: u64 = 60_000_000;
+
+/// Returns whether a header is too old to publish or relay. A replica that catches up certifies
+/// hundreds of old headers a second, and any member can replay them. A committee's last header is
+/// never too old, because no later one may follow.
+pub(super) fn is_old(header: &SnapshotHeader, now_us: u64) -> bool {
+    now_us.saturating_sub(header.dense.time_us) > HEADER_AGE_US_MAX && !header.is_closing()
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Gossip {
@@ -45,7 +55,7 @@ impl Gossip {
         received_on: &str,
         body: &[u8],
     ) -> Validation {
-        let Ok(message) = hierarchy::Message::from_bytes(body, BYTES_MAX) else {
+        let Ok(message) = hierarchy::Message::from_bytes(body, GOSSIP_BODY_BYTES_MAX) else {
             return Validation::Reject;
         };
         let (triangle, sender) = match &message {
@@ -126,7 +136,25 @@ impl Gossip {
             }
             _ => {}
         }
+        let is_old =
+            matches!(&*checked, hierarchy::Message::Header(it) if is_old(&it.header, clock.now()));
         enqueue(handle, (sender, checked));
-        Validation::Accept
+        if is_old { Validation::Ignore } else { Validation::Accept }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::crypto::Field;
+
+    #[test]
+    fn only_a_closing_header_is_gossiped_after_a_minute() {
+        let genesis = smt_genesis::Shape::new(0, 4, 1, 500).genesis();
+        let mut header = smt_genesis::network_of(&genesis).unwrap().0.genesis_headers[0].clone();
+        header.dense.time_us = 5_000_000;
+        let old_at = |header: &_| [0, 65_000_000, 65_000_001].map(|now| is_old(header, now));
+        assert_eq!(old_at(&header), [false, false, true]);
+        assert_eq!(old_at(&SnapshotHeader { next: Field::ZERO, ..header }), [false; 3]);
     }
 }

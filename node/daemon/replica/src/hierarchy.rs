@@ -22,10 +22,6 @@ use tracing::{debug, error};
 /// with a small number instead, so the two cannot be confused.
 const TAG: u8 = 0xff;
 
-/// Maximum size of a gossiped message, in bytes. A header that updates more than about 500 channels
-/// exceeds this size and is not gossiped, so the other shards of its triangle have to request it.
-pub(super) const BYTES_MAX: usize = 63 << 10;
-
 pub(super) const WAITING_MAX: usize = 1024;
 pub(super) const WAITING_BYTES_MAX: usize = 1 << 20;
 

@@ -39,6 +39,8 @@ pub enum Job {
     Evidence(Box<Evidence>, ReplicaIndex),
     /// A query about the state.
     Ask(Question),
+    /// The request ids of these epochs are in the store, and so many of them are new.
+    Learned(std::ops::RangeInclusive<smt_types::Epoch>, u64),
     /// A replica has connected.
     Met(NodeId),
     /// A peer's state sync request, with the channel for the answer.

@@ -50,7 +50,7 @@ pub enum Contact {
 
 /// The newest wire version that this program speaks. A connection uses the newest version that both
 /// nodes speak.
-pub const PROTOCOL_VERSION: u16 = 1;
+pub const PROTOCOL_VERSION: u16 = 2;
 /// The oldest wire version that this program speaks. The range must include the previous release's
 /// version, so that replicas can be upgraded one at a time.
 pub const PROTOCOL_VERSION_MIN: u16 = 1;

@@ -335,7 +335,7 @@ mod tests {
         assert_eq!(load("SMT_WIRE_VERSION_MAX", "1").unwrap().settings().wire_version_max, 1);
         for (name, text, word) in [
             ("SMT_WIRE_VERSION_MAX", "0", "oldest wire version is 1"),
-            ("SMT_WIRE_VERSION_MAX", "2", "newest is 1"),
+            ("SMT_WIRE_VERSION_MAX", "3", "newest is 2"),
             ("SMT_RPC_ADDR", "localhost", "rpc_addr"),
             ("SMT_ANNOUNCE", "/ip4/10.0.0.1/tcp/0", "1 to 65535"),
             ("SMT_ANNOUNCE", "/ip4/0.0.0.0/tcp/9400", "others can dial"),

@@ -199,6 +199,7 @@ impl Shard {
                 let what = match *rules {
                     // These rules exist only so that operators can practise a change.
                     Rules::DRILL => "be the same as rules 1",
+                    Rules::ALL_CHANNELS => "make every header list all channels to other shards",
                     _ => "be as the release notes say",
                 };
                 format!(

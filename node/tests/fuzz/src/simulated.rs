@@ -25,7 +25,7 @@ pub(crate) const CHECKER: StandInChecker = StandInChecker;
 /// Three simulated shards of three.
 pub(crate) fn shape() -> &'static Shape {
     static SHAPE: OnceLock<Arc<Shape>> = OnceLock::new();
-    SHAPE.get_or_init(|| smt_sim::shape::shape(1, 3))
+    SHAPE.get_or_init(|| smt_sim::shape::shape(1, 3).with_first_rules())
 }
 
 /// What the first replica of the simulated network has after some seconds with payments, contested

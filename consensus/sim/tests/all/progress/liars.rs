@@ -14,7 +14,7 @@ use smt_types::{
 
 const UNSIGNED: Signature = Signature([0; 64]);
 
-fn sign(liar: ReplicaIndex, digest: Digest) -> Signature {
+pub(super) fn sign(liar: ReplicaIndex, digest: Digest) -> Signature {
     StandIn::new(liar.0.into()).sign(&digest)
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn report_after(Proposal { value, reports, .. }: &Proposal, liar: usi
 }
 
 /// An entry of replica 0, the first sequencer.
-fn entry(lab: &Lab, before: LogPoint, items: Vec<Item>) -> (Message, LogPoint) {
+pub(super) fn entry(lab: &Lab, before: LogPoint, items: Vec<Item>) -> (Message, LogPoint) {
     let position = before.position + 1;
     let header = EntryHeader {
         salt: smt_types::Digest::ZERO,
@@ -141,7 +141,8 @@ fn quick_liars_do_not_keep_their_sequencer() {
 
 #[test]
 fn quick_liars_do_not_keep_the_rules_from_changing() {
-    let mut lab = nine();
+    let mut lab = Lab::of(&shape(0, 9).with_first_rules());
+    next_proposal(&mut lab);
     (2..9).for_each(|node| lab.approve(node, &[Reconfiguration::Rules(Rules::NEWEST)]));
     assert!(against_quick_reports(&mut lab, |lab| lab.replica(5).rules() == Rules::NEWEST));
 }
@@ -193,7 +194,8 @@ fn a_prepared_cut_outlasts_a_restart_of_all() {
             signed(Report { replica: ReplicaIndex(0), log: point, ..suspecting.clone() }),
         );
     }
-    let is_prompt = |mail: &Mail| !matches!(mail.message, Message::Ask(Ask::Log(..)));
+    let is_prompt =
+        |mail: &Mail| !matches!(mail.message, Message::Ask(Ask::Log(..) | Ask::LogBack { .. }));
     lab.live(30_000, |mail| is_prompt(mail) && mail.to % 8 != 0);
     let proposal = lab.mail.iter().find_map(proposal_in).expect("a value is proposed");
     assert_eq!(proposal.value.log.end, point);

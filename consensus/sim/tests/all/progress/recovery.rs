@@ -105,7 +105,7 @@ fn a_lasting_suspicion_brings_few_early_cuts() {
 #[test]
 fn no_proposer_waits_for_a_replica_that_is_far_behind() {
     let cuts_in_ten_seconds = |lag: u64| {
-        let mut lab = Lab::with(0, 4);
+        let mut lab = Lab::of(&shape(0, 4).with_first_rules());
         lab.live(3 * SECOND, |_| true);
         let old = stored::REPORTS
             .get(&lab.places[3].store, (Epoch(1), View(0)))

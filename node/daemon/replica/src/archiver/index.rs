@@ -146,7 +146,7 @@ fn index(
     Ok(span)
 }
 
-fn commit(
+pub(super) fn commit(
     handle: &ReplicaHandle,
     writes: impl IntoIterator<Item = Write>,
 ) -> Result<(), ArchiveError> {

@@ -203,9 +203,9 @@ impl Sealer {
         }
     }
 
-    /// Rescans the folder if that is due, indexes one segment, and seals the epochs that are due.
-    /// Does nothing while the replica is paused for lack of disk space. Returns whether the next
-    /// pass should start at once, because more segments may need indexing.
+    /// Rescans the folder if that is due, indexes one segment, seals the epochs that are due, and
+    /// learns skipped request ids. Does nothing while the replica is paused for lack of disk space.
+    /// Returns whether the next pass should start at once, because more work may be left.
     fn pass(&mut self) -> Result<bool, ArchiveError> {
         let (handle, began) = (self.handle.clone(), Instant::now());
         let should_continue = |_| handle.is_running();
@@ -232,7 +232,7 @@ impl Sealer {
         if due == u64::MAX {
             self.write_checkpoint()?;
         }
-        Ok(has_more)
+        Ok(super::ids::learn(&handle)? || has_more)
     }
 
     /// Returns the last epoch to seal in this pass, or `u64::MAX` if it is time for the next piece,

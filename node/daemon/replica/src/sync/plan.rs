@@ -9,7 +9,7 @@
 //!    If that cut never comes, they hold their newest cut. This stage is skipped if enough replicas
 //!    already hold the same recent cut.
 //! 3. **Manifest**: fetch the cut's [`Manifest`](smt_ledger::snapshot::Manifest), which contains
-//!    its certified header.
+//!    its signed header.
 //! 4. **Fetch**: fetch the accounts and objects in chunks, spread over all replicas that hold the
 //!    cut. If no replica holds the cut any more, start again at stage 1.
 //!
@@ -25,7 +25,7 @@
 //! three ways:
 //!
 //! - They can lie about their status. So the most extreme claims are disregarded, and only a
-//!   certified header makes the plan report that a state is needed. That matters because the
+//!   verified header makes the plan report that a state is needed. That matters because the
 //!   replica stops voting while it fetches a state.
 //! - They can send invalid data. A replica that does so is never asked again.
 //! - They can send valid chunks slowly. So the fastest replica gets the next request, and a cut
@@ -81,7 +81,7 @@ pub type RequestFailure = String;
 pub enum Event {
     /// The replica can catch up cut by cut.
     Near,
-    /// The state must be fetched: a certified header proves a cut that the replica cannot reach by
+    /// The state must be fetched: a verified header proves a cut that the replica cannot reach by
     /// itself.
     Far,
     /// The manifest of a cut has arrived, and its chunks are being fetched. Any chunks from before
@@ -509,7 +509,7 @@ impl<'a> Plan<'a> {
                 Vec::new()
             }
             (Ask::Manifest(_), Answer::Gone) => {
-                // The header may still lack its quorum, or the replica may have released the cut or
+                // The header may still lack signatures, or the replica may have released the cut or
                 // never held it. Back off, and ask others in the meantime.
                 peer.fail(now);
                 Vec::new()

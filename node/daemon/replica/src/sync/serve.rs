@@ -74,9 +74,8 @@ impl StateServer {
             }
             Ask::Manifest(epoch) => {
                 let Some(held) = self.held(replica, now, *epoch) else { return Answer::Gone };
-                // The header may not have its quorum of signatures yet.
-                let parts =
-                    stored::HEADERS.get(disk, (shard, *epoch)).zip(stored::decision(disk, *epoch));
+                // The header may not have enough signatures yet.
+                let parts = replica.state_header(disk, *epoch).zip(stored::decision(disk, *epoch));
                 parts.map_or(Answer::Gone, |(header, decision)| {
                     Answer::Manifest(Box::new(held.manifest(header, decision)))
                 })

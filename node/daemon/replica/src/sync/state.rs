@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 /// A shard's verified state. Its unconsumed credits stay in the file, because they may not fit into
 /// memory.
 pub struct ShardState {
-    /// The cut's certified header, and everything else except accounts, objects and credits.
+    /// The cut's signed header, and everything else except accounts, objects and credits.
     pub manifest: Manifest,
     /// The ledger with the accounts and objects.
     pub ledger: ShardLedger,
@@ -25,6 +25,7 @@ pub struct ShardState {
     /// [parcels](smt_types::credit::Parcel) begin.
     outboxes: Vec<(Outbox, u64)>,
     file: PathBuf,
+    quorum: usize,
     /// The shard's hand-overs from genesis on.
     pub hand_overs: Vec<HandOver>,
 }
@@ -103,8 +104,8 @@ impl ShardState {
     /// ledger. `me` is the store's replica, and `before` is the epoch of its newest cut so far.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
-        let mut writes =
-            adopt::cut(me, before, &self.manifest.opening.certified, &self.manifest.decision);
+        let Manifest { opening, decision, .. } = &self.manifest;
+        let mut writes = adopt::cut(me, before, self.quorum, &opening.certified, decision);
         writes.extend(self.outboxes.iter().flat_map(|(outbox, _)| outbox.writes()));
         writes.extend(self.hand_overs.iter().map(stored::put_hand_over));
         writes
@@ -167,6 +168,7 @@ impl ShardState {
         let fee_account =
             network.fee_account(assembly.coverage().manifest().opening.certified.header.shard);
         let (manifest, ledger) = assembly.finish(network.limits, fee_account).map_err(refused)?;
-        Ok(ShardState { manifest, ledger, outboxes, file: file.to_owned(), hand_overs })
+        let (file, quorum) = (file.to_owned(), committee.quorum());
+        Ok(ShardState { manifest, ledger, outboxes, file, quorum, hand_overs })
     }
 }
