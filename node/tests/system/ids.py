@@ -195,18 +195,21 @@ def a_plain_client_pays_exactly_once(net):
 
 def a_fetched_state_makes_no_id_too_old(net):
     order, payee = new_id(), Key.make().address(PREFIX)
-    unused = net.states(order)
     launcher.kill(net.nodes[3])
     missed = net.wallet.pay(payee, 1, id=new_id(), timeout=60)
     goal = net.metric(0, "smt_epoch") + 250
     until("the others prune the missed cuts", lambda: net.metric(0, "smt_epoch") > goal, 1)
     net.start(3)
     until("it fetches the state", lambda: net.metric(3, "smt_states_fetched_total") > 0, 0.5)
-    until("it takes the open order again", lambda: net.states(order) == unused, 0.5)
-    errors = net.errors(net.sign(missed.seq + 1, payee, missed.request_id))
-    check(errors == {"id_used"}, f"all four know the id that it has missed: {errors}")
+    # While three others are up, an endpoint takes their word that an id is unused.
     launcher.kill(net.nodes[2])
+    until("it takes the open order again", lambda: net.states(order) == {"unused", None}, 0.5)
     check(net.wallet.pay(payee, 2, id=order, timeout=60).seq == 1, "the order pays with its vote")
+    net.start(2)
+    launcher.wait_until_ready(*net.urls)
+    net.wait_for_seq(2)
+    errors = net.errors(net.sign(2, payee, missed.request_id))
+    check(errors == {"id_used"}, f"all four know the id that it has missed: {errors}")
 
 
 def main():
