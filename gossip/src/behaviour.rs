@@ -28,9 +28,8 @@ use tokio::sync::Notify;
 
 use crate::codec::Codec;
 use crate::config::{
-    GOSSIP_BUFFER_BYTES, OTHER_PEER_REQUESTS_MAX, SpawnError, SwarmConfig, TOPICS_MAX,
+    GOSSIP_BUFFER_BYTES, OTHER_PEER_REQUESTS_MAX, PROBE_TOPIC, SpawnError, SwarmConfig, TOPICS_MAX,
 };
-use crate::driver::probes;
 use crate::handle::Shared;
 use crate::handshake::closing::PromptClose;
 use crate::handshake::members_only::MembersOnly;
@@ -258,7 +257,7 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
         .connection_handler_queue_len(256)
         .build()
         .map_err(|e| refused(e.to_string()))?;
-    let names = config.topics.iter().map(String::as_str).chain([probes::TOPIC]);
+    let names = config.topics.iter().map(String::as_str).chain([PROBE_TOPIC]);
     let topics: Vec<gossipsub::IdentTopic> = names.map(gossipsub::IdentTopic::new).collect();
     // Ignore subscriptions to topics other than ours, so that peers cannot fill our tables with
     // them.

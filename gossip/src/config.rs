@@ -24,6 +24,8 @@ pub const GOSSIP_BODY_BYTES_MAX: usize = GOSSIP_BUFFER_BYTES - (9 << 10);
 /// The maximum number of topics that a swarm may have. Gossipsub ≥ 0.50 silently ignores a peer's
 /// subscriptions beyond 100 topics, and each swarm needs one to check its links.
 pub const TOPICS_MAX: usize = 99;
+/// The topic on which swarms check their links.
+pub(crate) const PROBE_TOPIC: &str = "probes";
 
 /// How a swarm is set up.
 #[derive(Clone)]

@@ -27,7 +27,7 @@ use crate::handle::{Command, Peer, Shared, count};
 use crate::inbox::Inbox;
 
 mod events;
-pub(crate) mod probes;
+mod probes;
 mod start;
 
 pub use start::spawn;

@@ -11,8 +11,9 @@ use libp2p::{
 };
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::{Bytes, Driver, PendingId, PendingRequest, probes};
+use super::{Bytes, Driver, PendingId, PendingRequest};
 use crate::behaviour::{Behaviour, BehaviourEvent, MemberProtocolsEvent};
+use crate::config::PROBE_TOPIC;
 use crate::event::{Answer, GossipId, RequestError, Responder, SwarmEvent, Validation};
 use crate::handle::{Peer, count};
 use crate::handshake::HandshakeError;
@@ -274,13 +275,13 @@ impl Driver {
     fn on_gossip(&mut self, swarm: &mut Swarm<Behaviour>, event: gossipsub::Event) {
         match event {
             gossipsub::Event::Message { propagation_source: from, message_id, message }
-                if message.topic.as_str() == probes::TOPIC =>
+                if message.topic.as_str() == PROBE_TOPIC =>
             {
                 self.on_probe(&message.data);
                 let id = GossipId { message: message_id, source: from };
                 Self::on_answer(swarm, Answer::Validation(id, Validation::Ignore));
             }
-            gossipsub::Event::Subscribed { peer_id, topic } if topic.as_str() == probes::TOPIC => {
+            gossipsub::Event::Subscribed { peer_id, topic } if topic.as_str() == PROBE_TOPIC => {
                 self.expect_probes(peer_id);
             }
             gossipsub::Event::Message { propagation_source: from, message_id, message } => {

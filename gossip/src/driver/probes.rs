@@ -10,8 +10,7 @@ use libp2p::{PeerId, Swarm, gossipsub::TopicHash};
 
 use super::{Driver, hang_up};
 use crate::behaviour::Behaviour;
-
-pub(crate) const TOPIC: &str = "probes";
+use crate::config::PROBE_TOPIC;
 
 pub(super) const INTERVAL: Duration = Duration::from_secs(10);
 
@@ -26,7 +25,7 @@ impl Driver {
         let body = [&self.draw(local).to_le_bytes()[..], &local.to_bytes()].concat();
         let gossip = &mut swarm.behaviour_mut().member_protocols.inner.gossip;
         // This fails if no member is connected.
-        drop(gossip.publish(TopicHash::from_raw(TOPIC), body));
+        drop(gossip.publish(TopicHash::from_raw(PROBE_TOPIC), body));
     }
 
     /// A probe counts for the peer that it names, because another peer could relay it so quickly

@@ -6,6 +6,7 @@
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
+use crate::shape::DEVELOPMENT_RULES;
 use crate::{NetworkError, Shape, accounts, network_of};
 use rayon::prelude::*;
 use smt_base::durable;
@@ -15,7 +16,7 @@ use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{
     Access, Address, Amount, Bounded, Currency, Digest, Genesis, Limits, NetworkId, Purpose,
-    ReplicaIndex, Rules, ShardAddress,
+    ReplicaIndex, ShardAddress,
 };
 use std::collections::BTreeMap;
 use std::io;
@@ -24,10 +25,6 @@ use zeroize::Zeroizing;
 
 /// Maximum number of load accounts per shard.
 pub const LOAD_ACCOUNTS_MAX: u32 = 1_000_000;
-
-/// The rules with which a development network starts. Its genesis follows from its options and is
-/// rebuilt at each start, so other rules would lock stored networks out.
-pub(crate) const DEVELOPMENT_RULES: Rules = Rules::DRILL;
 
 /// The lowest `NetworkId` of a development network. They use the upper half of the range.
 pub const DEVELOPMENT_NUMBERS: u32 = 0x8000_0000;

@@ -6,7 +6,6 @@
 use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
 use crate::limits::Wanted;
-use crate::plan::DEVELOPMENT_RULES;
 use serde::{Deserialize, Serialize};
 use smt_base::config::Broken;
 use smt_consensus::routes::DISTRICT_LEVELS;
@@ -14,10 +13,14 @@ use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{
-    Access, Amount, Bounded, Currency, Genesis, NetworkId, ReplicaIndex, ShardAddress,
+    Access, Amount, Bounded, Currency, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress,
 };
 use std::fmt;
 use std::ops::RangeInclusive;
+
+/// The rules with which a development network starts. Its genesis follows from its options and is
+/// rebuilt at each start, so other rules would lock stored networks out.
+pub(crate) const DEVELOPMENT_RULES: Rules = Rules::DRILL;
 
 /// The balance of each development key, in base units.
 pub const ACCOUNT_AMOUNT: u64 = 1_000_000_000;
