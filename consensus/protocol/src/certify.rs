@@ -15,6 +15,7 @@
 //! Every vote, applied record and batch is synced to disk before it is sent.
 
 pub(crate) mod contest;
+pub(crate) mod flight;
 pub(crate) mod forget;
 pub(crate) mod gateway;
 pub(crate) mod locks;

@@ -9,6 +9,7 @@ use crate::effect::{Effect, Ignored};
 use crate::epoch::{EpochState, schedule};
 use crate::fetch::{Fetcher, Missing};
 use crate::order::Order;
+use crate::timeouts::Wait;
 use crate::{follow, stored};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
@@ -52,7 +53,8 @@ impl Parts {
 
     pub(crate) fn on_ask_timer(&mut self, cx: &mut Cx<'_>) {
         if cx.timers.take_ask(cx.now) {
-            Parts::compare_clocks(cx);
+            self.compare_clocks(cx);
+            self.certify.mempool.flight.expire(cx.now, cx.wait_us(Wait::Final));
             let (reader, certify) = (cx.reader, &self.certify);
             self.fetcher.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);

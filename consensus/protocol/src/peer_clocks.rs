@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 const COMPARE_US: u64 = 10_000_000;
 
-/// The time between two comparisons while some answers suggest a high network latency, in
+/// The time between two comparisons while answers or the load suggest a high latency, in
 /// microseconds. It is shorter than `COMPARE_US` because the answers also measure the round trip.
 const MEASURE_US: u64 = 1_000_000;
 
@@ -160,7 +160,7 @@ impl PeerClocks {
         now: u64,
         me: NodeId,
         retry_us: u64,
-        may_be_far: bool,
+        may_be_slow: bool,
     ) -> bool {
         // A follower compares less often. It signs nothing, needs the time only to judge the age of
         // cuts, and may reach only a few members.
@@ -168,7 +168,7 @@ impl PeerClocks {
             true if self.ahead_us.len() > 1 => COMPARE_US,
             true => FOLLOWER_RETRY_US,
             false if !self.status.is_confirmed => retry_us,
-            false if may_be_far => MEASURE_US,
+            false if may_be_slow => MEASURE_US,
             false => COMPARE_US,
         };
         let is_due = self.asked_at.is_none_or(|at| now.abs_diff(at) >= pause);

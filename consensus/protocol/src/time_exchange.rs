@@ -7,14 +7,10 @@ use crate::parts::Parts;
 use smt_types::message::{Ask, Message, NodeId, Time};
 
 impl Parts {
-    pub(crate) fn compare_clocks(cx: &mut Cx<'_>) {
+    pub(crate) fn compare_clocks(&self, cx: &mut Cx<'_>) {
         let (now, id) = (cx.now, cx.id);
-        if cx.right.clock.begin_comparison(
-            now,
-            id.node,
-            id.params.ask_us,
-            cx.round_trips.may_be_far(),
-        ) {
+        let may_be_slow = cx.round_trips.may_be_far() || self.certify.mempool.flight.is_full();
+        if cx.right.clock.begin_comparison(now, id.node, id.params.ask_us, may_be_slow) {
             for replica in id.committee.indices().filter(|replica| *replica != id.node.replica) {
                 cx.send(id.peer(replica), Message::Ask(Ask::Time(now)));
             }

@@ -8,7 +8,7 @@
 //! misleading samples from stretching the timeouts:
 //!
 //! - Load, loss and pauses delay single answers. So a peer's round trip is the shortest of its last
-//!   [`SAMPLES`] samples.
+//!   [`SAMPLES`] samples. Only the timeouts of views use the longest.
 //! - Byzantine peers may answer late on purpose. So the committee's round trip ignores as many of
 //!   the slowest peers as may be Byzantine.
 //! - More peers may be faulty than the committee tolerates. So the round trip is capped at
@@ -45,8 +45,10 @@ pub enum Wait {
     /// The wait for the certificate of a payment that a voter has accepted, before the voter takes
     /// over from the gateway.
     Lock,
-    /// The time within which a gateway's full mempool of payments should drain.
+    /// The time for which a gateway's empty mempool admits a burst of payments.
     Queue,
+    /// The time within which a gateway's batches should become final, however high the load.
+    Final,
     /// The wait for the answer to a forwarded call, before it is sent to another replica too.
     Forwarded,
     /// The timeout of a cut's first view. On a near network,
@@ -75,6 +77,8 @@ impl Wait {
             Wait::Lock => (1_000_000, 4),
             // A payment stays in the mempool for the round trip of its votes.
             Wait::Queue => (250_000, 2),
+            // A payment takes two round trips, and the limit in flight needs as many again to grow.
+            Wait::Final => (500_000, 4),
             Wait::Forwarded => (250_000, 3),
             // Four round trips: 1.5 for the proposal and both votes, one to fetch missing batches,
             // and one for a lost packet, rounded up.
@@ -155,6 +159,11 @@ impl RoundTrips {
         self.shortest
     }
 
+    /// Returns the round trip by each peer's longest sample, which includes the time in queues.
+    pub(crate) fn under_load(&self) -> RoundTrip {
+        self.longest
+    }
+
     /// Returns whether some samples suggest that the committee is far apart. The round trip is then
     /// measured more often, to find out soon whether those samples came from a brief stall or the
     /// route has really become slower.
@@ -201,7 +210,7 @@ impl RoundTrips {
 mod tests {
     use super::*;
 
-    const FIXED_WHEN_NEAR: [Wait; 11] = [
+    const FIXED_WHEN_NEAR: [Wait; 12] = [
         Wait::Signatures,
         Wait::Answer,
         Wait::Records,
@@ -210,6 +219,7 @@ mod tests {
         Wait::Batch,
         Wait::Lock,
         Wait::Queue,
+        Wait::Final,
         Wait::Forwarded,
         Wait::Publish,
         Wait::Receipts,

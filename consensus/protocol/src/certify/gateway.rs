@@ -246,14 +246,23 @@ impl Certify {
         }
     }
 
+    /// Stops counting a batch as in flight, if it is one of ours.
+    pub(super) fn end_flight(&mut self, cx: &mut Cx<'_>, digest: &Digest) {
+        if self.mempool.flight.end(digest, cx.now, cx.wait_us(Wait::Final)) {
+            self.flush_if_delayed(cx);
+        }
+    }
+
     /// Batches the ready payments, unless the gateway has to wait.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
         if self.flush_at.is_none_or(|due| due > cx.now) {
             return;
         }
         self.flush_at = None;
-        if !cx.is_working() || self.is_window_full(cx, cx.me().replica) {
-            // Try again later, when this replica may vote or cuts have made room in the window.
+        let mut allowed = self.mempool.flight.room();
+        if allowed == 0 || !cx.is_working() || self.is_window_full(cx, cx.me().replica) {
+            // Try again later, when this replica may vote, its batches in flight are final, and
+            // cuts have made room in the window.
             let wait = cx.id.params.ask_us;
             self.flush_in(cx, wait);
             return;
@@ -265,13 +274,14 @@ impl Certify {
         let limit = usize::from(cx.id.params.batch_max.clamp(1, batch::MAX_BATCH_PAYMENTS));
         let mut payments: Vec<Chosen> = Vec::new();
         while let Some(payer) = self.mempool.next_payer() {
-            let room = limit.saturating_sub(payments.len());
+            let room = limit.min(allowed).saturating_sub(payments.len());
             if self.take_ready_payments(cx, payer, room, &mut payments) {
                 self.mempool.line_up(payer);
             }
-            if payments.len() >= limit {
+            if payments.len() >= limit.min(allowed) {
+                allowed = allowed.saturating_sub(payments.len());
                 self.open_batch(cx, std::mem::take(&mut payments));
-                if self.is_window_full(cx, cx.me().replica) {
+                if allowed == 0 || self.is_window_full(cx, cx.me().replica) {
                     self.flush_in(cx, cx.id.params.ask_us);
                     break;
                 }
@@ -363,6 +373,7 @@ impl Certify {
         invariant!(!self.is_window_full(cx, me.replica), "batch {} has no room", header.number);
         self.next_number = after;
         let digest = header.digest();
+        self.mempool.flight.begin(digest, count.into(), cx.now);
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
         self.make_live(cx, batch, BatchPayments { ids, slots, are_verified: true }, digest);
@@ -377,9 +388,11 @@ impl Certify {
     }
 
     /// Returns how long to wait before retransmitting one of our batches. The wait grows when
-    /// voters answer slowly, because an overloaded shard would otherwise do nothing but retransmit.
+    /// voters answer slowly or have much to do, because an overloaded shard would otherwise do
+    /// nothing but retransmit.
     fn resend_delay_us(&self, cx: &Cx<'_>) -> u64 {
-        self.answer_us.saturating_mul(4).min(RESEND_DELAY_US_MAX).max(cx.wait_us(Wait::Batch))
+        let least = if self.mempool.flight.is_full() { Wait::Final } else { Wait::Batch };
+        self.answer_us.saturating_mul(4).min(RESEND_DELAY_US_MAX).max(cx.wait_us(least))
     }
 
     pub(super) fn vote_request(&self, cx: &Cx<'_>, digest: &Digest) -> Option<Message> {
@@ -433,9 +446,13 @@ impl Certify {
         // first would request the whole batch.
         self.distribute_certificate(cx, digest, voter);
         self.settle(cx);
-        let all =
-            self.batches.get(&digest).is_some_and(|s| s.votes.voters() >= cx.id.committee.size());
-        if all {
+        let Some(state) = self.batches.get(&digest) else { return true };
+        let voters = state.votes.voters();
+        // Refused payments never become final, so their payer could otherwise hold up all others.
+        if voters >= cx.id.committee.quorum() && state.certified.is_empty() {
+            self.end_flight(cx, &digest);
+        }
+        if voters >= cx.id.committee.size() {
             self.return_uncertified(cx, &digest);
         }
         true
@@ -626,7 +643,6 @@ impl Certify {
     /// Removes the mempool's payment at `slot`, and reports it as given up unless it is `id`.
     pub(crate) fn remove_from_mempool(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId) {
         let Some(Pending { id: queued, payment, .. }) = self.mempool.remove(slot) else { return };
-        self.mempool.departures.count(cx.now);
         if queued != *id {
             let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
             let reject = Reject::SeqTooLow { got: slot.seq, next };

@@ -6,9 +6,10 @@
 //! its balance covers them all. Every other payment is *held*. Held payments may never pay a fee,
 //! so they have a limit of their own and cannot crowd out the funded runs.
 //!
-//! The mempool's capacity adapts to how fast it drains. In all methods, `max` is the configured
-//! upper limit of that capacity.
+//! The mempool's capacity follows the limit on the payments in [`Flight`]. In all methods, `max` is
+//! the configured upper limit of that capacity.
 
+use super::flight::Flight;
 use crate::planted::{Bug, planted};
 use crate::table::{Table, capacity_after_cut};
 use crate::timeouts::{RoundTrip, Wait};
@@ -93,7 +94,7 @@ impl Queue {
     }
 }
 
-/// The mempool's minimum capacity, however slowly it has been draining.
+/// The mempool's minimum capacity, unless the shard has shown that it is too slow for so many.
 pub const ROOM_MIN: usize = 1_024;
 
 /// Replaces `ROOM_MIN` as the minimum capacity if the mempool was empty a moment ago. This admits a
@@ -104,43 +105,11 @@ pub const BURST_MAX: usize = 8_192;
 /// These extra places are called the reserve.
 pub const RESERVE: usize = 256;
 
-const PERIOD_US: u64 = 100_000;
-
-/// A moving average of payments per second, over the last few tenths of a second up to the newest
-/// payment.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Rate {
-    period: u64,
-    counted: u64,
-    rate: u64,
-}
-
-impl Rate {
-    pub(crate) fn count(&mut self, now: u64) {
-        let period = now / PERIOD_US;
-        if period != self.period {
-            // Average the old rate with that of the finished period, and halve the result for each
-            // empty period since.
-            let empty_periods = u32::try_from(period.saturating_sub(self.period).saturating_sub(1))
-                .unwrap_or(u32::MAX);
-            let last_rate = self.counted.saturating_mul(1_000_000 / PERIOD_US);
-            self.rate =
-                (self.rate.saturating_add(last_rate) / 2).checked_shr(empty_periods).unwrap_or(0);
-            (self.period, self.counted) = (period, 0);
-        }
-        self.counted = self.counted.saturating_add(1);
-    }
-
-    pub(crate) fn per_second(&self) -> u64 {
-        self.rate
-    }
-}
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Mempool {
     /// The number of payments that have arrived since the last batch and are not held.
     pub(crate) fresh: usize,
-    pub(crate) departures: Rate,
+    pub(crate) flight: Flight,
     /// The committee's round trip. It affects the capacity, because payments stay in the mempool
     /// while their votes are in flight.
     pub(crate) round_trip: RoundTrip,
@@ -165,9 +134,9 @@ impl Mempool {
         self.waits.shrink_to(capacity_after_cut(self.waits.len()));
     }
 
-    /// Returns how many more payments the mempool admits. It admits only as many as can drain
-    /// within [`Wait::Queue`] at the current rate, because a longer queue only delays everybody
-    /// (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
+    /// Returns how many more payments the mempool admits. It admits only as many as may be in
+    /// flight, because a longer queue only delays everybody (Nichols and Jacobson,
+    /// "Controlling Queue Delay", ACM Queue 2012).
     pub(crate) fn room(&self, max: usize) -> usize {
         self.room_beyond(max, 0)
     }
@@ -216,16 +185,17 @@ impl Mempool {
 
     fn room_beyond(&self, max: usize, more: usize) -> usize {
         let wait_us = self.round_trip.wait_us(Wait::Queue);
-        let drainable = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
-        // There are two limits. The first depends on how fast the mempool drains, and ignores held
+        // There are two limits. The first follows how fast payments become final, and ignores held
         // payments because they delay nobody. The second is `max`, which counts all payments.
         let (since, newest) = self.busy;
-        let min_capacity = if self.funded == 0 || newest.saturating_sub(since) < wait_us {
+        let min_capacity = if self.flight.at_capacity.is_some() {
+            0
+        } else if self.funded == 0 || newest.saturating_sub(since) < wait_us {
             BURST_MAX
         } else {
             ROOM_MIN
         };
-        let limit = usize::try_from(drainable).unwrap_or(max).max(min_capacity).min(max);
+        let limit = usize::try_from(self.flight.limit).unwrap_or(max).max(min_capacity).min(max);
         limit
             .saturating_add(more)
             .saturating_sub(self.funded)
@@ -421,20 +391,16 @@ mod tests {
     }
 
     #[test]
-    fn room_follows_the_rate_at_which_payments_leave() {
+    fn room_follows_the_limit_on_payments_in_flight() {
         let mut mempool = Mempool::default();
         fill(&mut mempool, 1, false, 0);
         fill(&mut mempool, 2, false, WAIT_US);
-        // 20,000 a second for a second.
-        for n in 0..20_000 {
-            mempool.departures.count(n * 50);
+        for (size, is_at_capacity, capacity) in
+            [(100, false, ROOM_MIN), (100, true, 100), (5_000, false, 5_000), (50_000, true, MAX)]
+        {
+            (mempool.flight.limit, mempool.flight.at_capacity) =
+                (size, is_at_capacity.then_some(0));
+            assert_eq!(mempool.room(MAX), capacity - 2, "{size}");
         }
-        let room = mempool.room(MAX);
-        assert!((3_998..=4_998).contains(&room), "{room} is a quarter of a second's worth");
-        // Ten a second, for a while.
-        for n in 0..30 {
-            mempool.departures.count(2_000_000 + n * 100_000);
-        }
-        assert_eq!(mempool.room(MAX), ROOM_MIN - 2);
     }
 }

@@ -396,6 +396,9 @@ impl Certify {
         for index in credited.iter() {
             self.credit(cx, &digest, index);
         }
+        if !fresh.is_empty() {
+            self.end_flight(cx, &digest);
+        }
         self.send_outcome_to_spared(cx, digest);
     }
 

@@ -118,8 +118,10 @@ impl EpochState {
     }
 }
 
+/// The timeout follows the round trip under load, because a view change would only add to the work
+/// of replicas that are slow already.
 fn first_view_us(cx: &Cx<'_>) -> u64 {
-    cx.id.params.view_timeout_us.max(cx.wait_us(Wait::View))
+    cx.id.params.view_timeout_us.max(cx.round_trips.under_load().wait_us(Wait::View))
 }
 
 impl Parts {

@@ -135,13 +135,17 @@ fn queues_and_batches_have_the_documented_limits() {
     assert_eq!(lab.hold_max + RESERVE, 10_256);
     let (payer, payee) = (lab.shape.patrons[0], lab.owner(0, 1).address);
     // These wait for seq 0, and are then all ready at once.
-    (1..1_100).for_each(|seq| lab.submit(0, &pay(&payer, seq, payee, 1)));
-    assert_eq!(lab.replica(0).queued(), 1_024);
-    lab.submit(0, &pay(&payer, 0, payee, 1));
-    lab.pass(5_000);
-    let sizes = lab.mail.iter().filter_map(|mail| match &mail.message {
-        Message::Batch(batch, _) => Some(batch.payments.len()),
-        _ => None,
-    });
-    assert_eq!(sizes.max(), Some(1_024));
+    // The first list also lets the limit on payments in flight grow.
+    for (first, largest) in [(0, 256), (1_025, 1_024)] {
+        (first + 1..first + 1_100).for_each(|seq| lab.submit(0, &pay(&payer, seq, payee, 1)));
+        assert_eq!(lab.replica(0).queued(), 1_024);
+        lab.submit(0, &pay(&payer, first, payee, 1));
+        lab.pass(5_000);
+        let sizes = lab.mail.iter().filter_map(|mail| match &mail.message {
+            Message::Batch(batch, _) => Some(batch.payments.len()),
+            _ => None,
+        });
+        assert_eq!(sizes.max(), Some(largest));
+        lab.live(50_000, |_| true);
+    }
 }

@@ -6,6 +6,7 @@ mod distance;
 mod headers;
 mod liars;
 mod locks;
+mod overload;
 mod recovery;
 mod rivals;
 mod room;

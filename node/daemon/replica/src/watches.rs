@@ -9,7 +9,7 @@
 //! also bound the memory of all watches.
 
 use smt_api::stage::{Stage, rank};
-use smt_consensus::{ROOM_MIN, Reject};
+use smt_consensus::Reject;
 use smt_types::{Digest, Epoch, PaymentId};
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -54,8 +54,8 @@ pub enum SubmitError {
     Signature,
     /// Too many payments are waiting.
     #[error(
-        "this replica's queue is full (payments of a quarter of a second, at least {ROOM_MIN}): \
-         send the same bytes again in a moment, or to another replica"
+        "this replica's queue is full (payments of about half a second): send the same bytes again \
+         in a moment, or to another replica"
     )]
     Busy,
     /// The replica is paused for lack of disk space.

@@ -136,18 +136,19 @@ fn void_payments_take_little_disk_and_not_for_long() {
         let request = RequestId::new(START_US + 1_000 * seq, [gateway as u8; 10]);
         sign_payment(Payment { payee, memo, request, ..short })
     };
-    for (gateway, seq) in (0..4).flat_map(|gateway| (0..300).rev().map(move |seq| (gateway, seq))) {
+    // A gateway that has just started sends 256 payments at once.
+    for (gateway, seq) in (0..4).flat_map(|gateway| (0..256).rev().map(move |seq| (gateway, seq))) {
         lab.submit(gateway, &long(&lab, gateway, seq));
     }
     lab.live(3 * SECOND, |_| true);
-    let [first, last] = [0, 299].map(|seq| long(&lab, 1, seq));
+    let [first, last] = [0, 255].map(|seq| long(&lab, 1, seq));
     let bytes = |lab: &Lab| lab.places[0].store.rows().map(|(.., row)| row.len()).sum::<usize>();
-    assert!(bytes(&lab) < 800_000, "{} bytes", bytes(&lab));
+    assert!(bytes(&lab) < 682_000, "{} bytes", bytes(&lab));
     let stored = stored::void_payment(&lab.places[0].store, &first.payment.id());
     assert_eq!(stored, Some((first, Epoch(1))));
 
     thin_all(&mut lab, 0);
-    assert!(bytes(&lab) < 200_000, "{} bytes", bytes(&lab));
+    assert!(bytes(&lab) < 170_000, "{} bytes", bytes(&lab));
     let void = stored::VOIDS.get(&lab.places[0].store, last.payment.id());
     assert_eq!(void, Some((last.payment.slot(), Epoch(1))), "its wallet can still get a proof");
 }
