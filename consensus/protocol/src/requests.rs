@@ -8,7 +8,8 @@
 //! different floors, which is why ids are checked only when voting, and never when applying.
 //!
 //! State sync skips cuts, and so raises the floor too. A [`RequestGap`] keeps the earlier floor, to
-//! which the replica returns once the node has read the skipped ids from its history.
+//! which the replica returns once the node has read the skipped ids from its history. The gaps form
+//! a stack, so an old one that no history can fill does not keep a later one open.
 //!
 //! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A
 //! voter also refuses a payment if the id that would revoke it is used.
@@ -20,7 +21,7 @@
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::{JoinedPayment, Reader, RequestKey, Write};
-use crate::stored::{REQUEST_GAP, REQUEST_SPAN, REQUESTS, RequestGap, RequestSpan};
+use crate::stored::{REQUEST_GAPS, REQUEST_SPAN, REQUESTS, RequestGap, RequestSpan};
 use crate::table::Table;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{Address, Epoch, Payment, PaymentId, RequestId};
@@ -151,7 +152,7 @@ struct Scanned {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
     span: RequestSpan,
-    gap: Option<RequestGap>,
+    gaps: Vec<RequestGap>,
     /// The ids that are later than `stored_us`, and all whose rows the store may lack.
     recent: Recent,
     /// The latest time that an id can have if it is only in the store.
@@ -176,14 +177,12 @@ impl Requests {
         let epoch = cx.ledger.epoch();
         let stored = REQUEST_SPAN.get(cx.reader, ());
         let (mut span, mut adopted) = (stored.unwrap_or_default(), Vec::new());
-        let mut gap = REQUEST_GAP.get(cx.reader, ());
+        let mut gaps = REQUEST_GAPS.get(cx.reader, ()).unwrap_or_default();
         if stored.is_none_or(|span| span.epoch != epoch) {
             // The ids of an earlier network are in none of this one's epochs.
             let can_learn = span.epoch > Epoch(0) || cx.ledger.restarted_us() == 0;
-            let (after, floor_us) =
-                gap.map_or((epoch, span.floor_us), |it| (it.after, it.floor_us));
-            let wider = RequestGap { after: after.min(span.epoch), last: epoch, floor_us };
-            gap = (can_learn && span.epoch < epoch).then_some(wider);
+            gaps.push(RequestGap { after: span.epoch, last: epoch, floor_us: span.floor_us });
+            gaps.retain(|_| can_learn && span.epoch < epoch);
             span.floor_us = span.floor_us.max(newest_us);
             let new = ahead.iter().filter(|(key, _)| !REQUESTS.has(cx.reader, *key));
             adopted.extend(new.map(|(key, payment)| REQUESTS.put(*key, payment)));
@@ -195,19 +194,19 @@ impl Requests {
             recent.insert(key, Use { payment, epoch });
         }
         let ahead = recent.len as u64;
-        Requests { span, gap, recent, stored_us: newest_us, ahead, adopted, ..Requests::default() }
+        Requests { span, gaps, recent, stored_us: newest_us, ahead, adopted, ..Requests::default() }
     }
 
     /// Handles [`Input::Learned`](crate::Input::Learned).
     pub(crate) fn on_learned(&mut self, cx: &mut Cx<'_>, epochs: RangeInclusive<Epoch>, rows: u64) {
         self.span.count = self.span.count.saturating_add(rows);
         (self.oldest, self.scanned) = (RequestKey::default(), None);
-        if let Some(gap) = &mut self.gap
+        if let Some(gap) = self.gaps.last_mut()
             && epochs.start().0 <= gap.after.0.saturating_add(1)
         {
             gap.after = gap.after.max(*epochs.end());
         }
-        if let Some(closed) = self.gap.take_if(|gap| gap.after >= gap.last) {
+        if let Some(closed) = self.gaps.pop_if(|gap| gap.after >= gap.last) {
             self.span.floor_us = closed.floor_us;
         }
         self.store_span(cx);
@@ -314,7 +313,8 @@ impl Requests {
         let latest_us = cx.now.saturating_add(AHEAD_US_MAX);
         if self.span.floor_us > latest_us && cx.is_voting() {
             self.span.lowered_us = self.span.lowered_us.max(self.span.floor_us);
-            (self.span.floor_us, self.gap, self.oldest) = (latest_us, None, RequestKey::default());
+            (self.span.floor_us, self.oldest) = (latest_us, RequestKey::default());
+            self.gaps.clear();
         }
         self.store_span(cx);
     }
@@ -352,7 +352,7 @@ impl Requests {
             if !planted(Bug::PruneWithoutFloor) {
                 self.span.floor_us = self.span.floor_us.max(key.time_us());
             }
-            self.gap.iter_mut().for_each(|gap| gap.floor_us = gap.floor_us.max(key.time_us()));
+            self.gaps.iter_mut().for_each(|gap| gap.floor_us = gap.floor_us.max(key.time_us()));
             self.span.count = self.span.count.saturating_sub(1);
             self.recent.remove(&key);
             // Resume behind this key, because the reader shows the row until the step ends.
@@ -364,8 +364,8 @@ impl Requests {
 
     fn store_span(&self, cx: &mut Cx<'_>) {
         cx.write(REQUEST_SPAN.put((), &self.span));
-        if REQUEST_GAP.get(cx.reader, ()) != self.gap {
-            cx.write(self.gap.map_or(REQUEST_GAP.delete(()), |gap| REQUEST_GAP.put((), &gap)));
+        if REQUEST_GAPS.get(cx.reader, ()).unwrap_or_default() != self.gaps {
+            cx.write(REQUEST_GAPS.put((), &self.gaps));
         }
     }
 

@@ -161,7 +161,7 @@ pub fn newest_of(reader: &dyn Reader, shard: ShardAddress) -> Option<Epoch> {
     Some(REMOTE_SHARDS.get(reader, shard)?.newest)
 }
 
-/// Returns the newest stored header of another shard that has changed a channel with our shard.
+/// Returns the newest stored header of another shard that lists a channel with our shard.
 /// That header is never pruned.
 #[must_use]
 pub fn linked_header(reader: &dyn Reader, shard: ShardAddress) -> Option<CertifiedHeader> {

@@ -110,8 +110,8 @@ crate::declare_rows! {
     pub REQUESTS in Request: RequestKey => PaymentId;
     /// Which request ids the store remembers.
     pub(crate) REQUEST_SPAN in RequestSpan: () => RequestSpan;
-    /// The epochs whose request ids the store may lack.
-    pub REQUEST_GAP in RequestGap: () => RequestGap;
+    /// The epochs whose request ids the store may lack, for each fetched state, oldest first.
+    pub REQUEST_GAPS in RequestGap: () => Vec<RequestGap>;
 
     /// The entries of the log, by position and term.
     pub ENTRIES in Entry: (u64, Epoch) => Entry;
@@ -183,7 +183,7 @@ pub enum HistoryRow {
 pub struct StoredHeader {
     /// The header.
     pub header: SnapshotHeader,
-    /// The channels with other shards that the header's cut has changed.
+    /// The channels with other shards that the header lists.
     pub changes: ChannelChanges,
     /// This replica's signature, if it has signed the header.
     pub signed: Option<SignedHeader>,
@@ -194,7 +194,7 @@ pub struct StoredHeader {
 pub struct RemoteShard {
     /// The epoch of the shard's newest known header.
     pub newest: Epoch,
-    /// The epoch of the shard's newest known header that changed a channel with our shard.
+    /// The epoch of the shard's newest known header that lists a channel with our shard.
     pub linked: Epoch,
     /// How many of our credits the shard is known to have consumed.
     pub consumed: u64,
@@ -231,7 +231,7 @@ pub(crate) struct RequestSpan {
     pub(crate) count: u64,
 }
 
-/// The epochs whose request ids a store may lack, because state sync has skipped some of them.
+/// The epochs whose request ids a store may lack, because a state sync has skipped them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct RequestGap {
     /// The store has the ids up to this epoch.

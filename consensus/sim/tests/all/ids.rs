@@ -282,20 +282,27 @@ fn skip_a_payment(lab: &mut Lab, node: usize) -> Payment {
 fn a_replica_lowers_its_floor_once_it_has_learned_all_skipped_ids() {
     let mut lab = Lab::with(0, 4);
     lab.live(2 * SECOND, |_| true);
-    let (open, first) = (order(&lab, 1, lab.now), Epoch(lab.replica(0).decided().0 + 1));
-    let paid = [(); 2].map(|()| skip_a_payment(&mut lab, 0));
-    let gap = stored::REQUEST_GAP.get(&lab.places[0].store, ()).unwrap();
-    assert!(gap.after < first, "one gap covers both states");
-    let (start, middle) = (Epoch(gap.after.0 + 1), Epoch(first.0 + 3));
+    let open = order(&lab, 1, lab.now);
+    let first = skip_a_payment(&mut lab, 0);
+    let between = order(&lab, 2, lab.now);
+    let paid = [first, skip_a_payment(&mut lab, 0)];
+    let gaps = stored::REQUEST_GAPS.get(&lab.places[0].store, ()).unwrap();
+    let [older, newer] = gaps[..] else { panic!("each state has its gap: {gaps:?}") };
+    let start = |gap: stored::RequestGap| Epoch(gap.after.0 + 1);
+    let middle = Epoch(start(newer).0 + 1);
+    assert!(middle < newer.last);
 
     // Neither the later epochs alone nor the earlier ones are enough.
-    lab.learn(0, middle..=gap.last, &[&paid[1]]);
-    assert_eq!(spent(&lab, 0, &open), Some(Spent::TooOld));
-    lab.learn(0, start..=middle, &[&paid[0]]);
+    lab.learn(0, middle..=newer.last, &[&paid[1]]);
+    assert_eq!(spent(&lab, 0, &between), Some(Spent::TooOld));
+    lab.learn(0, start(newer)..=middle, &[]);
     lab.live(SECOND, |_| true);
     lab.restart(0);
-    assert_eq!(spent(&lab, 0, &open), Some(Spent::TooOld));
-    lab.learn(0, middle..=gap.last, &[&paid[1]]);
+    assert_eq!(spent(&lab, 0, &between), Some(Spent::TooOld));
+    // The older gap, which might never be filled, keeps only the older id too old.
+    lab.learn(0, middle..=newer.last, &[&paid[1]]);
+    assert_eq!([&open, &between].map(|it| spent(&lab, 0, it)), [Some(Spent::TooOld), None]);
+    lab.learn(0, start(older)..=older.last, &[&paid[0]]);
     for _ in 0..2 {
         lab.live(2 * SECOND, |_| true);
         assert_eq!((lab.replica(0).id_floor_us(), spent(&lab, 0, &open)), (0, None));

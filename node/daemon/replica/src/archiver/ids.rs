@@ -10,14 +10,15 @@ use smt_consensus::{requests, stored};
 use smt_types::Epoch;
 use tokio::runtime::Handle;
 
-/// Stores the ids of the oldest epochs that the replica lacks, and notifies it. Returns whether
-/// there were any such epochs that this node has.
+/// Stores the ids of the first epochs of the replica's newest gap, and notifies the replica.
+/// Returns whether there were any such epochs that this node has.
 pub(super) fn learn(handle: &ReplicaHandle) -> Result<bool, ArchiveError> {
     let store = &**handle.store();
-    let Some(gap) = stored::REQUEST_GAP.get(store, ()) else { return Ok(false) };
+    let gaps = stored::REQUEST_GAPS.get(store, ());
+    let Some(gap) = gaps.and_then(|mut gaps| gaps.pop()) else { return Ok(false) };
     let span =
         |(after, last): (Epoch, Epoch)| Span { first: after.0.saturating_add(1), last: last.0 };
-    // The gap can span several fetched states. The store has the ids of the cuts between them.
+    // After a crash, a gap can include executed cuts, whose ids the store has.
     let (wanted, skipped) = (span((gap.after, gap.last)), union(stored::gaps(store).map(span)));
     let (mut learned, mut count) = (None, 0u64);
     let budget = usize::try_from(VOLUME_EPOCHS).unwrap_or(usize::MAX);
