@@ -212,6 +212,12 @@ impl ShardLedger {
         self.accounts.len()
     }
 
+    /// Returns the number of accounts and of objects' rows, as a measure of the state's size.
+    #[must_use]
+    pub fn row_count(&self) -> usize {
+        self.account_count().saturating_add(self.live_objects().states.len())
+    }
+
     /// Returns the sums of the money exchanged with other shards, by level of the hierarchy, at the
     /// newest cut.
     #[must_use]

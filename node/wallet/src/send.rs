@@ -252,7 +252,8 @@ fn failure(error: Error) -> Failure {
         ("revoked", Some(_)) => Some("the id is revoked".to_owned()),
         ("too_old", _) => Some(
             "the node says that the replicas have forgotten ids of that time, or have deleted the \
-             receipt. If the id is new, the clock that made it is behind"
+             receipt. If the id is new, the clock that made it is behind, or one seat is down while \
+             another has just fetched its state"
                 .to_owned(),
         ),
         ("insufficient_funds", _) => {

@@ -14,11 +14,11 @@
 //! | the core switches sides, in one write set | none from here on | the store has the old state or the new one |
 //! | delete the old state, in parts | | the spare side is cleared |
 
-use crate::gauges::Pulse;
 use crate::handle::ReplicaHandle;
 use crate::job::{Adoption, Job};
 use crate::peers::PeerBook;
 use crate::sync::file;
+use crate::sync::lag::{FOLLOWER_AT_GENESIS, LagTracker, Need};
 use crate::sync::search::{Search, SearchError, Step};
 use crate::sync::state::{ImportError, ShardState};
 use smt_consensus::Network;
@@ -64,6 +64,7 @@ pub(crate) struct Fetch {
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
     pub(crate) network: Arc<Network>,
+    pub(crate) epoch_us: u64,
     pub(crate) lacks_state: bool,
     /// Whether the node has a seat or is waiting for one.
     pub(crate) is_for_seat: bool,
@@ -75,15 +76,20 @@ impl Fetch {
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
         let roster = self.handle.gate.roster().clone();
         let search = Search { node, swarm, peer_book, roster, is_for_seat: self.is_for_seat };
-        let (mut pause, mut tracker) = (CHECK_INTERVAL, LagTracker::default());
+        let (mut pause, mut tracker) = (CHECK_INTERVAL, LagTracker::new(self.epoch_us));
         self.clear_spare_side().await;
         loop {
-            let need = tracker.assess(self.handle.status().epoch, &self.handle.pulse());
-            let is_empty = self.lacks_state && self.handle.status().epoch == 0;
-            match self.fetch(&search, if is_empty { Need::Yes } else { need }).await {
+            let epoch = self.handle.status().epoch;
+            let is_empty = self.lacks_state && epoch == 0;
+            let need = match tracker.assess(epoch, &self.handle.pulse()) {
+                _ if is_empty => Need::Yes,
+                Need::Beyond(_) if epoch == 0 && !self.is_for_seat => FOLLOWER_AT_GENESIS,
+                need => need,
+            };
+            match self.fetch(&search, need).await {
                 Ok(Some(cut)) => {
-                    (pause, tracker) =
-                        (CHECK_INTERVAL, LagTracker::after(cut, &self.handle.pulse()))
+                    pause = CHECK_INTERVAL;
+                    tracker.adopted(cut, &self.handle.pulse());
                 }
                 Ok(None) => {
                     pause = if is_empty { CHECK_INTERVAL_WITHOUT_STATE } else { CHECK_INTERVAL }
@@ -113,9 +119,11 @@ impl Fetch {
     /// Fetches and adopts a state if the replica needs one. Returns the epoch and the time (in
     /// microseconds) of the adopted cut.
     async fn fetch(&self, search: &Search, need: Need) -> Result<Option<(Epoch, u64)>, FetchError> {
-        if need == Need::No {
-            return Ok(None);
-        }
+        let reach = match need {
+            Need::No => return Ok(None),
+            Need::Beyond(epochs) => Some(epochs),
+            Need::Yes => None,
+        };
         let (node, file) = (search.node, self.dir.join(FILE));
         // A damaged download begins again, but that of a later release is left as it is.
         if let Err(later @ file::FileError::Version(_)) = file::Reader::open(&file) {
@@ -127,7 +135,8 @@ impl Fetch {
                 info!(
                     %node,
                     epoch = own.0,
-                    "too far behind to catch up cut by cut: fetching the state"
+                    "peers have pruned the next cut, or catching up would take too long: fetching \
+                     the state"
                 );
                 self.set_sync_status("fetching the shard's state".to_owned(), 0);
                 // Use a blocking send, so that this job reaches the core before the state does. An
@@ -158,9 +167,7 @@ impl Fetch {
         let found = tokio::select! {
             biased;
             () = self.until_paused() => return Err(FetchError::Paused),
-            // With `Need::Yes`, the search fetches a state even if the peers are only slightly
-            // ahead.
-            found = search.run(own, need == Need::Yes, &file, &report) => found?,
+            found = search.run(own, reach, &file, &report) => found?,
         };
         let mut cut = None;
         if found.is_some() {
@@ -273,71 +280,4 @@ fn store_beside(
     state.ledger.move_beside(&Disk::new(store.clone()))?;
     let is_stored = state.store_bulk(store, should_continue).map_err(Box::new)?;
     if is_stored { Ok(state) } else { Err(FetchError::Paused) }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Need {
-    No,
-    IfFar,
-    Yes,
-}
-
-#[derive(Debug, Default)]
-struct LagTracker {
-    /// The replica's newest epoch at the last check, and whether it was behind then.
-    last: Option<(u64, bool)>,
-    /// The lag up to which another fetch would not help, in microseconds. It is set after a fetch.
-    lag_us_max: Option<u64>,
-}
-
-impl LagTracker {
-    /// Starts tracking a replica that has just adopted the state of the cut with this epoch and
-    /// time. `pulse` is a reading of the core thread's progress, whose `beat_us` serves as the
-    /// current time. The replica's lag is the age of its newest cut.
-    ///
-    /// The shard moves on during a fetch, so a slow fetch leaves the replica far behind. Fetching
-    /// again would leave it just as far behind. So while it makes progress, the replica may lag by
-    /// up to twice its current lag without another fetch.
-    fn after((epoch, time_us): (Epoch, u64), pulse: &Pulse) -> LagTracker {
-        let lag_us = pulse.beat_us.saturating_sub(time_us);
-        LagTracker { last: Some((epoch.0, false)), lag_us_max: Some(lag_us.saturating_mul(2)) }
-    }
-
-    /// Decides whether the replica needs a later state, given its newest `epoch`.
-    fn assess(&mut self, epoch: u64, pulse: &Pulse) -> Need {
-        let is_behind = pulse.behind > 0;
-        let is_within =
-            self.lag_us_max.is_some_and(|max| pulse.beat_us.saturating_sub(pulse.cut_us) <= max);
-        match self.last.replace((epoch, is_behind)) {
-            Some((before, true)) if before == epoch && is_behind => Need::Yes,
-            Some((before, _)) if before < epoch && is_within => Need::No,
-            _ => Need::IfFar,
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_replica_that_catches_up_from_a_long_fetch_does_not_fetch_again() {
-        // One cut a second.
-        let pulse = |epoch, now| Pulse {
-            beat_us: now,
-            cut_us: epoch,
-            behind: now - epoch,
-            ..Pulse::default()
-        };
-        let mut tracker = LagTracker::after((Epoch(100), 100), &pulse(0, 400));
-        for (epoch, now, need) in [
-            (130, 410, Need::No),
-            (135, 420, Need::No),
-            (135, 430, Need::Yes),
-            (140, 440, Need::No),
-            (150, 800, Need::IfFar),
-        ] {
-            assert_eq!(tracker.assess(epoch, &pulse(epoch, now)), need, "at {now}");
-        }
-    }
 }

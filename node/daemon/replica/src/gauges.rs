@@ -20,6 +20,7 @@ pub struct Gauges {
     beat_us: AtomicU64,
     behind: AtomicU64,
     uncertified: AtomicU64,
+    rows: AtomicU64,
     cut_us: AtomicU64,
     has_ended: AtomicBool,
     programs_us: AtomicU64,
@@ -44,6 +45,8 @@ pub struct Pulse {
     pub behind: u64,
     /// The number of cuts that this replica has decided since the newest certified header.
     pub uncertified: u64,
+    /// The size of the state: the number of its accounts and of its objects' rows.
+    pub rows: u64,
     /// The timestamp of the newest cut, or 0 before the first.
     pub cut_us: u64,
     /// Whether the shard has ended for a restart, so that no further cut will come.
@@ -82,6 +85,7 @@ impl Gauges {
             beat_us: AtomicU64::default(),
             behind: AtomicU64::default(),
             uncertified: AtomicU64::default(),
+            rows: AtomicU64::default(),
             cut_us: AtomicU64::default(),
             has_ended: AtomicBool::default(),
             programs_us: AtomicU64::default(),
@@ -105,6 +109,7 @@ impl Gauges {
         self.beat_us.store(now_us, Ordering::Relaxed);
         self.behind.store(replica.behind(), Ordering::Relaxed);
         self.uncertified.store(replica.uncertified(), Ordering::Relaxed);
+        self.rows.store(replica.ledger().row_count() as u64, Ordering::Relaxed);
         self.cut_us.store(replica.cut_time_us(), Ordering::Relaxed);
         if self.has_ended.swap(replica.has_ended(), Ordering::Relaxed) != replica.has_ended() {
             let node = replica.me();
@@ -150,6 +155,7 @@ impl Gauges {
             beat_us: read(&self.beat_us),
             behind: read(&self.behind),
             uncertified: read(&self.uncertified),
+            rows: read(&self.rows),
             cut_us: read(&self.cut_us),
             has_ended: self.has_ended.load(Ordering::Relaxed),
             programs_us: read(&self.programs_us),

@@ -659,6 +659,7 @@ pub async fn start(
         peer_book: from.peer_book,
         dir: from.dir,
         network: from.network,
+        epoch_us: from.params.epoch_us,
         lacks_state,
         is_for_seat: !from.node.is_follower(),
     };

@@ -14,6 +14,7 @@
 //! is then copied into the existing store, because a new store would lack the replica's votes.
 
 pub mod file;
+pub(crate) mod lag;
 pub(crate) mod lease;
 pub mod plan;
 pub mod search;

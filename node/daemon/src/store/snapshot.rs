@@ -179,9 +179,8 @@ impl Export {
                 say(&format!("{missing} credits to shard {shard} are left"))
             }
         };
-        // Accept any cut after genesis. `true` forces the fetch, even if a node could catch up cut
-        // by cut instead.
-        let found = search.run(Epoch(0), true, part, &report).await?;
+        // Accept any cut after genesis, even if a node could catch up cut by cut instead.
+        let found = search.run(Epoch(0), None, part, &report).await?;
         swarm.shutdown().await;
         let Some(state) = found else { bail!("the shard has no certified cut yet") };
         Ok((node.shard.to_string(), state.epoch.0, state.accounts))

@@ -4,7 +4,7 @@
 //! A peer [holds](super::serve) the state of only one cut at a time. The plan has four stages:
 //!
 //! 1. **Survey**: ask all replicas of the shard for their status, a [`Standing`]. If the shard is
-//!    only slightly ahead, stop here, because the replica can catch up cut by cut.
+//!    within the replica's reach, stop here, because the replica can catch up cut by cut.
 //! 2. **Book**: ask all replicas to hold the same future cut, so that several offer the same state.
 //!    If that cut never comes, they hold their newest cut. This stage is skipped if enough replicas
 //!    already hold the same recent cut.
@@ -39,11 +39,6 @@ use smt_types::{Bounded, Checker, Epoch, Succession};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// A replica that is at most this many epochs behind catches up cut by cut.
-const NEAR_EPOCHS: u64 = 64;
-/// Replaces `NEAR_EPOCHS` for a replica that has only the genesis state. The limit is lower because
-/// such a replica has none of the missed cuts' batches.
-const NEAR_GENESIS: u64 = 8;
 /// If peers already hold a cut that is at most this many epochs old, it is fetched without booking
 /// a newer cut. The older the cut, the more epochs the replica has to execute afterwards.
 const FRESH_EPOCHS: u64 = 48;
@@ -153,7 +148,7 @@ enum Stage {
 /// The state machine that fetches one state.
 pub struct Plan<'a> {
     own: Epoch,
-    is_forced: bool,
+    reach: Option<u64>,
     succession: Succession,
     checker: &'a dyn Checker,
     peers: BTreeMap<NodeId, Peer>,
@@ -169,13 +164,13 @@ pub struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    /// Creates the plan for a replica whose newest cut is `own`. If `is_forced` is set, a later
-    /// state is fetched even if the shard is only slightly ahead. `coverage` resumes a partly
-    /// fetched state from an earlier run.
+    /// Creates the plan for a replica whose newest cut is `own`. It fetches no state if peers have
+    /// the next cut and are at most `reach` epochs ahead, and always fetches one without a `reach`.
+    /// `coverage` resumes a partly fetched state from an earlier run.
     #[must_use]
     pub fn new(
         own: Epoch,
-        is_forced: bool,
+        reach: Option<u64>,
         succession: Succession,
         checker: &'a dyn Checker,
         coverage: Option<Coverage>,
@@ -183,7 +178,7 @@ impl<'a> Plan<'a> {
         let (peers, ranges) = (BTreeMap::new(), BTreeMap::new());
         Plan {
             own,
-            is_forced,
+            reach,
             succession,
             checker,
             peers,
@@ -574,7 +569,7 @@ impl<'a> Plan<'a> {
                 {
                     return Vec::new();
                 }
-                if is_near && !self.is_forced {
+                if is_near && self.reach.is_some() {
                     self.stage = Stage::Done;
                     return vec![Event::Near];
                 }
@@ -629,10 +624,9 @@ impl<'a> Plan<'a> {
     }
 
     fn is_near(&self, newest: Epoch, oldest: Epoch) -> bool {
-        let near = if self.own == Epoch(0) { NEAR_GENESIS } else { NEAR_EPOCHS };
         let ahead = newest.0.saturating_sub(self.own.0);
         let peers_have_next_cut = oldest.0 <= self.own.0.saturating_add(1);
-        ahead == 0 || (ahead <= near && peers_have_next_cut)
+        ahead == 0 || (Some(ahead) <= self.reach && peers_have_next_cut)
     }
 
     /// Selects a held cut to fetch, enters the manifest or fetch stage for it, and returns whether

@@ -119,27 +119,27 @@ impl Search {
     /// Fetches the state of a cut later than `own`, this node's newest cut, into `file`. Calls
     /// `report` with the progress, and returns the final totals.
     ///
-    /// If the node is close enough to catch up cut by cut, returns `None` without fetching, unless
-    /// `is_forced` is set.
+    /// Returns `None` without fetching if the node can catch up cut by cut, because peers have its
+    /// next cut and are at most `reach` epochs ahead. Without a `reach`, it always fetches.
     ///
     /// # Errors
     /// [`SearchError`].
     pub fn run<'a>(
         &'a self,
         own: Epoch,
-        is_forced: bool,
+        reach: Option<u64>,
         file: &'a Path,
         report: &'a (dyn Fn(Step) + Sync),
     ) -> BoxFuture<'a, Result<Option<Progress>, SearchError>> {
         // Box the future, so that it is compiled here and not in the crate of the commands, which
         // is not optimised.
-        Box::pin(self.fetch(own, is_forced, file, report))
+        Box::pin(self.fetch(own, reach, file, report))
     }
 
     async fn fetch(
         &self,
         own: Epoch,
-        is_forced: bool,
+        reach: Option<u64>,
         file: &Path,
         report: &(dyn Fn(Step) + Sync),
     ) -> Result<Option<Progress>, SearchError> {
@@ -155,7 +155,7 @@ impl Search {
                 "continuing with the state that an earlier run has fetched in part"
             );
         }
-        let mut plan = Plan::new(own, is_forced, succession, &checker, coverage);
+        let mut plan = Plan::new(own, reach, succession, &checker, coverage);
         let started = Instant::now();
         let now = || u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let mut asked: JoinSet<Asked> = JoinSet::new();

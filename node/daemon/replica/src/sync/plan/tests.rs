@@ -199,15 +199,17 @@ fn is_near(plan: &mut Plan<'_>, answer: impl Fn(NodeId) -> Standing) -> bool {
 fn who_is_near_goes_on_by_itself() {
     let mut shard = Shard::new(0);
     for (own, decided, is_near) in
-        [(0, 0, true), (0, 8, true), (0, 9, false), (5, 69, true), (5, 70, false)]
+        [(0, 0, true), (0, 64, true), (0, 65, false), (5, 69, true), (5, 70, false)]
     {
         shard.run_to(decided);
-        let mut plan = Plan::new(Epoch(own), false, shard.succession.clone(), &RealChecker, None);
+        let mut plan =
+            Plan::new(Epoch(own), Some(64), shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1), node(2)]);
         let standing = Standing { decided: Epoch(decided), oldest: Epoch(1), held: None };
         assert_eq!(self::is_near(&mut plan, |_| standing), is_near, "{own} of {decided}");
         // If nobody has the next cut any more, it must fetch a state.
-        let mut plan = Plan::new(Epoch(own), false, shard.succession.clone(), &RealChecker, None);
+        let mut plan =
+            Plan::new(Epoch(own), Some(64), shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1)]);
         let standing = Standing { oldest: Epoch(own + 2), ..standing };
         let is_near = self::is_near(&mut plan, |_| standing);
@@ -217,7 +219,7 @@ fn who_is_near_goes_on_by_itself() {
 
 #[test]
 fn a_booking_that_has_come_too_late_is_repeated_further_ahead() {
-    let mut plan = Plan::new(Epoch(0), false, Shard::new(0).succession, &RealChecker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), Shard::new(0).succession, &RealChecker, None);
     plan.connected(&[node(1), node(2)]);
     // The replicas decide four cuts between two requests.
     let is_booked_in_time = (0..1_000).step_by(5).any(|now| {
@@ -242,7 +244,7 @@ fn two_liars_of_nine_lead_nobody_astray() {
         for lie in [(1 << 40, 1 << 40), (own, 0)] {
             let mut plan = Plan::new(
                 Epoch(own),
-                false,
+                Some(64),
                 Succession::new(committee.clone()),
                 &RealChecker,
                 None,
@@ -269,7 +271,7 @@ fn a_quick_liar_does_not_decide_the_survey() {
     // Each peer has a delay, and the newest epoch that it reports, or `None` if its requests fail.
     let is_found_near = |peers: &[(Time, Option<u64>)]| {
         let succession = Succession::new(committee.clone());
-        let mut plan = Plan::new(Epoch(5), false, succession, &RealChecker, None);
+        let mut plan = Plan::new(Epoch(5), Some(64), succession, &RealChecker, None);
         plan.connected(&[node(0), node(1), node(2)][..peers.len()]);
         let mut pending: Vec<(Time, NodeId, Option<u64>)> = Vec::new();
         for now in (0..5_000u64).step_by(20) {
@@ -303,7 +305,7 @@ fn a_quick_liar_does_not_decide_the_survey() {
 fn a_liar_that_pins_a_different_cut_at_each_replica_is_not_chosen_for_ever() {
     let (network, _) = network_of(&Shape::new(1, 4, 1, 500).genesis()).unwrap();
     let succession = Succession::new(network.committees[0].clone());
-    let mut plan = Plan::new(Epoch(0), false, succession, &RealChecker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), succession, &RealChecker, None);
     plan.connected(&[1, 2, 3].map(node));
     for now in (0..60_000).step_by(5) {
         for (to, ask) in plan.next(now) {
@@ -324,7 +326,7 @@ fn a_late_manifest_does_not_restart_the_fetch() {
     let mut shard = Shard::new(100);
     shard.run_to(20);
     let held = shard.hold();
-    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), shard.succession.clone(), &RealChecker, None);
     plan.connected(&[node(1), node(2)]);
     let answer = |ask: &Ask| Ok(shard.answer(ask, Some(held)));
     for (to, ask) in plan.next(0) {
@@ -350,7 +352,7 @@ fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
     shard.run_to(20);
     let first = shard.hold();
     for lie in lies {
-        let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+        let mut plan = Plan::new(Epoch(0), Some(8), shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1), node(2)]);
         // The first claims to hold its newest cut. The second holds one when asked, since no other
         // cut comes.
@@ -372,7 +374,7 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
     let mut booked = None;
     let mut served: BTreeMap<NodeId, usize> = BTreeMap::new();
     let (checker, genesis) = (RealChecker, shard.succession.clone());
-    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), genesis.clone(), &checker, None);
     plan.connected(&[node(1), node(2), node(0)]);
     let (_, news) = drive(
         &mut plan,
@@ -429,7 +431,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     shard.run_to(30);
     let first = shard.hold();
     let (checker, genesis) = (RealChecker, shard.succession.clone());
-    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), genesis.clone(), &checker, None);
     plan.connected(&[node(1)]);
     let chunks = std::cell::Cell::new(0);
     let few = |news: &Event| {
@@ -442,7 +444,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     assert!(have > 0);
 
     // After a restart, the same cut is still held, and only the rest is requested.
-    let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, Some(coverage));
+    let mut plan = Plan::new(Epoch(0), Some(8), genesis.clone(), &checker, Some(coverage));
     plan.connected(&[node(1)]);
     let (mut paths, mut second) = (BTreeSet::new(), None);
     let answer = |_, _, ask: &Ask| {
@@ -462,7 +464,7 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     assert_eq!(plan.coverage().map(epoch_of), second);
 
     // After a crash while the state was stored, nobody has to hold it any more.
-    let mut plan = Plan::new(Epoch(0), false, genesis, &checker, plan.into_coverage());
+    let mut plan = Plan::new(Epoch(0), Some(8), genesis, &checker, plan.into_coverage());
     plan.connected(&[node(1)]);
     let (_, news) = drive(
         &mut plan,
@@ -479,7 +481,7 @@ fn a_recent_cut_whose_sources_connect_after_the_survey_is_taken_at_once() {
     shard.run_to(20);
     let held = shard.hold();
     shard.run_to(30);
-    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), shard.succession.clone(), &RealChecker, None);
     plan.connected(&[node(1)]);
     for (to, ask) in plan.next(0) {
         plan.answered(1, to, &ask, Ok(shard.answer(&ask, None)));
@@ -501,7 +503,7 @@ fn an_old_cut_that_strangers_keep_in_use_is_taken() {
     shard.run_to(20);
     let old = shard.hold();
     shard.run_to(21 + FRESH_EPOCHS);
-    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), shard.succession.clone(), &RealChecker, None);
     plan.connected(&[node(1), node(2)]);
     let (now, _) = drive(
         &mut plan,
@@ -521,7 +523,7 @@ fn a_replica_that_sends_valid_chunks_slowly_cannot_stall_the_fetch() {
     let second = shard.hold();
     // The second replica holds the same cut, or none until another one is booked.
     for mut served in [Some(first), None] {
-        let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+        let mut plan = Plan::new(Epoch(0), Some(8), shard.succession.clone(), &RealChecker, None);
         plan.connected(&[node(1), node(2)]);
         let (mut late, mut asked_slow): (Vec<(Time, NodeId, Ask)>, usize) = (Vec::new(), 0);
         let is_complete = (0..40_000).step_by(20).any(|now| {
@@ -556,7 +558,7 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
     }
     shard.run_to(20);
     let held = shard.hold();
-    let mut plan = Plan::new(Epoch(0), false, genesis, &RealChecker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), genesis, &RealChecker, None);
     plan.connected(&[node(1)]);
     let (_, news) = drive(
         &mut plan,
@@ -598,7 +600,7 @@ fn a_state_is_given_up_when_its_committee_closes() {
     let mut shard = Shard::new(0);
     shard.run_to(20);
     let first = shard.hold();
-    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    let mut plan = Plan::new(Epoch(0), Some(8), shard.succession.clone(), &RealChecker, None);
     plan.connected(&[node(1)]);
     let (now, _) = drive(
         &mut plan,
