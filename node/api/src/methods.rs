@@ -250,8 +250,8 @@ macro_rules! for_each_method {
                     Read, Anyone, 2, None,
                     &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
                     "The receipt of a final payment. It can be verified offline with the committee \
-                     in the genesis. For a payment that only an archive has, it is a [history \
-                     receipt](formats.md#history-receipt).";
+                     in the genesis. It is a [history receipt](formats.md#history-receipt) if only \
+                     an archive has the payment, or if no quorum has signed it before its cut.";
                 "smt_getRequests", GetRequests, get_requests, Custom, Followers, Present,
                     schema::RequestsQuery => schema::Requests as Verified,
                     Read, Anyone, 2, Some("ids"), &[BadAddress, ShardUnavailable],

@@ -1,6 +1,7 @@
 //! Request ids over plain JSON-RPC: payments, cancellations and the verdicts of calls.
 
 use crate::pruning::{retain, wait_pruned};
+use crate::store_unreadable::store_of;
 use crate::support::join::{Home, Network, Running, SEED};
 use crate::support::net::{
     Caller, Endpoint, LONG, LONG_MS, Local, Net, Person, cbor, eventually, node, turn,
@@ -9,6 +10,9 @@ use smt_api::ErrorKind;
 use smt_api::methods::{GetRequests, GetVerdict};
 use smt_api::schema::{RequestState, RequestStatus, RequestsQuery, VerdictQuery, WaitFor};
 use smt_api::wire::{HexBytes, Uuid};
+use smt_harness::{Signal, output};
+use smt_store::{Column, Durability, KeyRange, Order, WriteSet};
+use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES};
 use smt_types::request::REQUEST_CALL_US;
 use smt_types::verdict::{CallId, MAX_VERDICT_BYTES, RanCall, Verdict};
 use smt_types::{
@@ -116,6 +120,74 @@ fn a_replica_with_a_fetched_state_asks_the_others_about_older_ids() {
     wait_for(net.at(late), &alice, pruned, RequestState::Revoked);
     let again = Payment::revocation(net.network, alice.key.public(), Seq(5), pruned);
     assert_eq!(refusal(net.at(late), &again.sign(&alice.key)), ErrorKind::IdUsed);
+}
+
+#[test]
+fn a_seat_that_was_down_executes_the_missed_cuts_and_keeps_its_ids() {
+    let _turn = turn();
+    let home = Home::made("1", 4, SEED, 100, "");
+    let (first, away) = (home.nodes()[0], home.nodes()[3]);
+    let mut network = Network::start(&home);
+    let net = network.net();
+    let alice = net.person(ShardAddress::ROOT, 0).clone();
+    let [open, missed] = [1, 2].map(|byte| RequestId::new(now_us(net.at(first)), [byte; 10]));
+    drop(network.running.remove(&away));
+    let paid = net.at(first).pay(&payment(&net, &alice, 0, missed), WaitFor::Snapshotted);
+    net.at(first).wait_epoch(paid.epoch.unwrap().0 + 100);
+
+    let back = Running::start(home.run(away, &[&network.running[&first].peer]));
+    network.running.insert(away, back);
+    let net = network.net();
+    assert_eq!(net.at(away).info().unwrap().first_epoch.0, 0, "it has skipped no cut");
+    // With one other seat down, each payment needs its vote.
+    drop(network.running.remove(&first));
+    assert_eq!(refusal(net.at(away), &payment(&net, &alice, 1, missed)), ErrorKind::IdUsed);
+    net.at(away).pay(&payment(&net, &alice, 1, open), WaitFor::Final);
+}
+
+/// That happens to a payment of a closing cut, if the old committee stops signing too early.
+#[test]
+fn a_payment_in_a_cut_without_a_quorum_of_applied_records_has_a_history_receipt() {
+    let _turn = turn();
+    let home = Home::made("1", 4, SEED, 100, "");
+    let mut network = Network::start(&home);
+    let net = network.net();
+    let alice = net.person(ShardAddress::ROOT, 0).clone();
+    let signed = payment(&net, &alice, 0, RequestId::new(now_us(&net.endpoints[0]), [1; 10]));
+    let epoch = net.endpoints[0].pay(&signed, WaitFor::Snapshotted).epoch.unwrap().0;
+    // By then the batch has left all windows, so the replicas exchange no records of it.
+    net.endpoints.iter().for_each(|endpoint| endpoint.wait_epoch(epoch + 20));
+    for running in network.running.values_mut() {
+        running.process.stop(Signal::TERM);
+    }
+    for node in home.nodes() {
+        let (store, mut deletions) = (store_of(&home, node), WriteSet::new());
+        let rows = store.scan(Column::Applied, &KeyRange::all(), Order::Ascending, 99).unwrap();
+        rows.iter().for_each(|(key, _)| deletions.delete(Column::Applied, key));
+        store.commit(deletions, Durability::Synced).unwrap();
+    }
+
+    let network = Network::start(&home);
+    let (net, id) = (network.net(), signed.payment.id());
+    let (_running, follower) = network.follower(&home, ShardAddress::ROOT, |_| {});
+    for endpoint in [&net.endpoints[1], &follower] {
+        let answers = [
+            eventually("a receipt", LONG, || endpoint.receipt(id)),
+            wait_for(endpoint, &alice, signed.payment.request, RequestState::Paid)
+                .receipt
+                .unwrap()
+                .0,
+            endpoint.pay(&signed, WaitFor::Final).receipt.unwrap().0,
+        ];
+        for bytes in answers {
+            let receipt = HistoryReceipt::from_bytes(&bytes, MAX_HISTORY_RECEIPT_BYTES).unwrap();
+            let proven = receipt.verify_payment(&net.committees[0], &RealChecker).unwrap();
+            assert_eq!((proven.payment(), proven.epoch().0), (&signed, epoch));
+            std::fs::write(home.path("receipt"), bytes).unwrap();
+        }
+    }
+    let mut verify = home.command("verify receipt --genesis net/genesis.bin");
+    assert!(output(verify.current_dir(&home.dir)).unwrap().contains("verified"));
 }
 
 /// Signs an attempt to add `by` to a counter of the built-in table.

@@ -47,7 +47,7 @@ fn after_an_unreadable_key_or_value_no_thread_can_commit() {
 }
 
 /// Opens the store of a stopped replica.
-fn store_of(home: &Home, node: NodeId) -> Store {
+pub(crate) fn store_of(home: &Home, node: NodeId) -> Store {
     let identity = Store::identity(&home.state(node)).unwrap().unwrap();
     Store::open(&home.state(node), &context(), &hex::decode(identity).unwrap()).unwrap()
 }

@@ -3,8 +3,10 @@
 use crate::hold;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
-use smt_consensus::ports::{Column, Write};
+use smt_consensus::ports::{Column, Ledger as _, Write};
 use smt_consensus::stored::{self, StoredBatch};
+use smt_ledger::ShardLedger;
+use smt_ledger::history::{Body, StoredHistory};
 use smt_types::cut::Decision;
 use smt_types::hierarchy::round_us;
 use smt_types::message::{Message, NodeId};
@@ -38,6 +40,11 @@ pub struct Seats {
     /// Payments of closing cuts for which no store has been seen to have a receipt, each with the
     /// batches that have it there.
     unreceipted: BTreeMap<PaymentId, Vec<(Digest, u16)>>,
+    /// Those of them for which a store has been seen to have a history receipt.
+    in_history: BTreeSet<PaymentId>,
+    /// The committees of which a member has skipped cuts by fetching a state. It signs no applied
+    /// records for their payments, so a history receipt is enough for those of the closing cut.
+    skipped: BTreeSet<Digest>,
     /// Changes of rules that have taken effect.
     pub upgrades: u64,
     /// Changes of budgets that have taken effect.
@@ -80,13 +87,19 @@ impl Seats {
         self.renewed.contains(&from) && self.closed.contains(&committee)
     }
 
+    /// A member of `committee` has adopted the state of a later cut.
+    pub fn skips_cuts(&mut self, committee: Digest) {
+        self.skipped.insert(committee);
+    }
+
     /// A payment of a closing cut that has no receipt yet.
     #[must_use]
     pub fn open(&self) -> Option<String> {
+        let is_skipped = |(batch, _): &(Digest, u16)| self.skipped.contains(&self.batches[batch]);
         self.unreceipted
-            .keys()
-            .next()
-            .map(|id| format!("{id} is in a closing cut, and no store has a receipt for it"))
+            .iter()
+            .find(|(id, at)| !(self.in_history.contains(id) && at.iter().any(is_skipped)))
+            .map(|(id, _)| format!("{id} is in a closing cut, and no store has a receipt for it"))
     }
 }
 
@@ -99,6 +112,25 @@ impl Watch {
                 >= quorum
         };
         self.seats.unreceipted.retain(|_, positions| !positions.iter().any(is_signed));
+    }
+
+    /// Notes the payments of closing cuts that a replica can prove under its newest header.
+    pub fn history_receipts(&mut self, ledger: &ShardLedger, store: &Store) {
+        let newest = ledger.epoch();
+        let proves = |id: &PaymentId| {
+            let header = stored::HEADERS.get(store, (ledger.shard(), newest))?.header;
+            let (.., epoch) = stored::payment(store, id)?;
+            let (body, parts) = (Body::stored(epoch, store)?, ledger.parts());
+            let (record, history) = (body.record(&id.0)?, StoredHistory::new(store, newest));
+            let path = body.transactions(epoch)?.prove_leaf(&record.key(), &history).ok()?;
+            record
+                .check_path(&path, &parts, newest)
+                .ok()
+                .filter(|()| parts.digest() == header.state)
+        };
+        let open = self.seats.unreceipted.keys().filter(|id| !self.seats.in_history.contains(id));
+        let proven: Vec<PaymentId> = open.filter(|id| proves(id).is_some()).copied().collect();
+        self.seats.in_history.extend(proven);
     }
 
     /// A payment is final by applied records for `batch`.

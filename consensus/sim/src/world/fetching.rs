@@ -68,6 +68,7 @@ impl World {
         state.install(&mut host.store);
         let (id, keys) = (host.id, host.machine.keys);
         self.count("fetched state");
+        self.watch.seats.skips_cuts(old.committee().digest());
         self.note(|_| format!("{id} adopts cut {epoch} after {}", old.decided()));
         self.restart(node, life)?;
         // A node that gets new keys starts anew, and so inherits nothing.

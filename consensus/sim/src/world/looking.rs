@@ -20,6 +20,9 @@ impl World {
         }
         for node in self.nodes.iter().filter(|node| !node.is_gone && !node.has_forged) {
             self.watch.receipts(&node.store);
+            if let Some(replica) = node.replica.as_ref().filter(|_| self.faults.fetches) {
+                self.watch.history_receipts(replica.ledger(), &node.store);
+            }
         }
         if self.faults.ids.is_some() {
             self.look_at_ids()?;

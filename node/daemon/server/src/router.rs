@@ -63,7 +63,7 @@ pub(crate) struct Router {
     pub(crate) snapshots: Snapshots,
     accounts: Arc<Accounts>,
     receipts: Arc<Receipts>,
-    records: Records,
+    records: Arc<Records>,
     tracer: Tracer,
     pub(crate) lookup: Arc<Lookup>,
     pub(crate) gateway: Arc<Gateway>,
@@ -85,7 +85,9 @@ impl Router {
         let paths = Arc::new(Paths::new(node(), proofs.clone()));
         let accounts =
             Arc::new(Accounts { node: node(), proofs: proofs.clone(), seqs: SeqSearch::default() });
-        let receipts = Arc::new(Receipts::new(node(), forward()));
+        let records =
+            Arc::new(Records { node: node(), paths: paths.clone(), accounts: accounts.clone() });
+        let receipts = Arc::new(Receipts::new(node(), forward(), records.clone()));
         let lookup = Arc::new(Lookup {
             node: node(),
             forwarder: forward(),
@@ -118,7 +120,7 @@ impl Router {
         let seats = Arc::new(SeatService::new(local.handle.clone(), local.view.clone()));
         Router {
             proof_exchange: Arc::new(ProofExchange::new(node(), forward(), proofs.clone())),
-            records: Records { node: node(), paths: paths.clone(), accounts: accounts.clone() },
+            records,
             tracer: Tracer { node: node(), forwarder: forward(), accounts: accounts.clone() },
             snapshots: Snapshots { node: node(), forwarder: forward() },
             feeds: Arc::new(Feeds::new(node(), forward(), objects.clone())),

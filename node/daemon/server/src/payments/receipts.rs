@@ -4,18 +4,22 @@
 //! A client also needs the hand-overs that lead from the genesis committee to the committee that
 //! signed. Within the node and between replicas, receipts omit them. They are added when a receipt
 //! is sent to a client ([`Receipts::for_client`]).
+//!
+//! A cut can keep a payment that never gets a quorum of applied records, for example if its
+//! committee closes first. Clients then get its history receipt ([`Receipts::of_history`]).
 
 use crate::context::{self, after};
 use crate::forwarder::{Forwarder, Request};
 use crate::node::{self, Node};
 use crate::payments::batches::{Batches, RecentBatches};
+use crate::payments::records::Records;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{ById, ByIds, ReceiptReply};
 use smt_api::wire::HexBytes;
 use smt_consensus::stored;
 use smt_consensus::timeouts::Wait;
 use smt_replica::peers::forwarded::RECEIPTS;
-use smt_types::proof::Record;
+use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, RealChecker, Slot, Succession};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -60,12 +64,13 @@ fn verified(bytes: &[u8], id: PaymentId, succession: &Succession) -> Option<Rece
 pub(crate) struct Receipts {
     node: Node,
     forwarder: Arc<Forwarder>,
+    records: Arc<Records>,
     recent_batches: RecentBatches,
 }
 
 impl Receipts {
-    pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>) -> Receipts {
-        Receipts { node, forwarder, recent_batches: RecentBatches::new() }
+    pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>, records: Arc<Records>) -> Receipts {
+        Receipts { node, forwarder, records, recent_batches: RecentBatches::new() }
     }
 
     /// Returns the digest of each payment's batch, and the payment's index in that batch. An item
@@ -201,6 +206,12 @@ impl Receipts {
         Some(Receipt { hand_overs: Bounded::truncated(hand_overs), ..receipt.clone() })
     }
 
+    /// Returns the history receipt of a payment for which no replica has an ordinary receipt, if a
+    /// cut has kept the payment.
+    pub(super) async fn of_history(&self, id: PaymentId) -> Option<HistoryReceipt> {
+        self.records.prove_payment(id).await
+    }
+
     pub(crate) async fn get_receipt(&self, params: ById) -> Result<ReceiptReply, RpcError> {
         let id: PaymentId = params.id.into();
         if let Some(receipt) =
@@ -210,10 +221,12 @@ impl Receipts {
         }
         self.node.check_not_void(&id)?;
         let receipts = self.build_or_fetch(&[Wanted { id, slot: None }]).await;
-        let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.node.unknown(&id)))?;
-        Ok(ReceiptReply {
-            receipt: HexBytes(self.for_client(&receipt).ok_or_else(|| not_yet(&id))?.to_bytes()),
-        })
+        let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.node.unknown(&id)));
+        let bytes = match receipt {
+            Ok(receipt) => self.for_client(&receipt).ok_or_else(|| not_yet(&id))?.to_bytes(),
+            Err(error) => self.of_history(id).await.ok_or(error)?.to_bytes(),
+        };
+        Ok(ReceiptReply { receipt: HexBytes(bytes) })
     }
 
     /// Serves [`RECEIPTS`], the request of another replica that lacks applied records.

@@ -1,5 +1,5 @@
-//! Builds the [`HistoryReceipt`]s of this shard's credits and operations. An object's reply to a
-//! user's payment is a credit too.
+//! Builds the [`HistoryReceipt`]s of this shard's credits, operations and signed payments. An
+//! object's reply to a user's payment is a credit too.
 
 use super::accounts::Accounts;
 use crate::context;
@@ -148,6 +148,16 @@ impl Records {
         };
         let (epoch, record) = self.operation(OperationId(id)).ok_or_else(unknown)?;
         self.prove(epoch, |_| Some(record)).await
+    }
+
+    /// Proves that a cut has kept a signed payment. Returns `None` if the payment is in no cut
+    /// whose data this store has, or if the request's time is over.
+    pub(super) async fn prove_payment(&self, id: PaymentId) -> Option<HistoryReceipt> {
+        let (digest, index, epoch) = stored::payment(self.node.committed(), &id)?;
+        let (batch, _) = stored::BATCHES.get(self.node.committed(), digest)?;
+        let record = Record::Payment(batch.payment(index)?.clone());
+        let proven = self.prove(epoch, |_| Some(record));
+        tokio::time::timeout_at(context::deadline(), proven).await.ok()?.ok()
     }
 
     async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {

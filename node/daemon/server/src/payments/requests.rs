@@ -66,21 +66,25 @@ async fn status_of(
     id: PaymentId,
     receipt: Result<Receipt, RpcError>,
 ) -> Result<RequestStatus, RpcError> {
-    let is_gone = |kind| matches!(kind, ErrorKind::Pruned | ErrorKind::UnknownTransaction);
-    if receipt.as_ref().is_err_and(|error| is_gone(error.kind)) {
-        let was_indexing = node.handle.lineage.is_indexing();
-        let archived = node.archived_receipt(id.0, |record| matches!(record, Record::Payment(_)));
-        return Ok(match &archived.await? {
-            Some(whole @ HistoryReceipt { record: Record::Payment(signed), .. }) => {
-                proven(&signed.payment, whole.to_bytes())
+    let mut unsure = RequestState::Pending;
+    let of_history = match receipt {
+        Ok(receipt) => match receipts.for_client(&receipt) {
+            Some(receipt) => return Ok(proven(&receipt.payment.payment, receipt.to_bytes())),
+            None => None,
+        },
+        Err(RpcError { kind: ErrorKind::Pruned | ErrorKind::UnknownTransaction, .. }) => {
+            if !node.handle.lineage.is_indexing() {
+                unsure = RequestState::TooOld;
             }
-            _ if was_indexing => unproven(RequestState::Pending, Some(id)),
-            _ => unproven(RequestState::TooOld, Some(id)),
-        });
-    }
-    Ok(match receipt.ok().and_then(|receipt| receipts.for_client(&receipt)) {
-        Some(receipt) => proven(&receipt.payment.payment, receipt.to_bytes()),
-        None => unproven(RequestState::Pending, Some(id)),
+            node.archived_receipt(id.0, |record| matches!(record, Record::Payment(_))).await?
+        }
+        Err(_) => receipts.of_history(id).await,
+    };
+    Ok(match &of_history {
+        Some(whole @ HistoryReceipt { record: Record::Payment(signed), .. }) => {
+            proven(&signed.payment, whole.to_bytes())
+        }
+        _ => unproven(unsure, Some(id)),
     })
 }
 

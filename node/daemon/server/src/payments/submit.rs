@@ -233,38 +233,46 @@ impl Gateway {
         });
         let receipts = self.receipts.of_final(finals.collect()).await;
         let level = self.node.level();
-        let mut hand_over_bytes = 0usize;
-        let each = ids_and_slots.iter().zip(reached).map(|((id, slot), reached)| {
-            let Reached { stage, epoch, .. } = reached?;
-            if stage == Stage::Void {
-                return Err(RpcError::new(ErrorKind::SlotVoid, explain_void(slot.seq)));
-            }
-            let mut reply = Submitted {
-                id: (*id).into(),
-                stage,
-                shard: slot.payer.shard(level).into(),
-                epoch: epoch.map(|epoch| Decimal(epoch.0)),
-                receipt: None,
-            };
-            if let Some(receipt) = receipts.get(id) {
-                // Report the epoch of the cut that contains the payment. If there is no such cut
-                // yet, report the latest epoch that the receipt's applied records name.
-                let of_cut = epoch.filter(|_| rank(stage) >= rank(Stage::Snapshotted));
-                let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
-                reply.epoch = of_cut.or(latest).map(|epoch| Decimal(epoch.0));
-                // Hand-overs can make receipts long, so omit further receipts once the reply is
-                // large.
-                if hand_over_bytes <= HAND_OVER_BYTES_MAX
-                    && let Some(complete) = self.receipts.for_client(receipt)
+        let (mut outcomes, mut long_bytes) = (Vec::with_capacity(reached.len()), 0usize);
+        for ((id, slot), reached) in ids_and_slots.iter().zip(reached) {
+            let wants_receipt = reached.as_ref().is_ok_and(|reached| is_final(&reached));
+            let mut outcome = reached.and_then(|Reached { stage, epoch, .. }| match stage {
+                Stage::Void => Err(RpcError::new(ErrorKind::SlotVoid, explain_void(slot.seq))),
+                _ => Ok(Submitted {
+                    id: (*id).into(),
+                    stage,
+                    shard: slot.payer.shard(level).into(),
+                    epoch: epoch.map(|epoch| Decimal(epoch.0)),
+                    receipt: None,
+                }),
+            });
+            // Hand-overs and history receipts are long, so omit further receipts once the reply is
+            // large.
+            let has_room = long_bytes <= HAND_OVER_BYTES_MAX;
+            if let Ok(reply) = &mut outcome {
+                if let Some(receipt) = receipts.get(id) {
+                    // Report the epoch of the cut that contains the payment. If there is no such
+                    // cut yet, report the latest epoch that the receipt's applied records name.
+                    let of_cut =
+                        reply.epoch.filter(|_| rank(reply.stage) >= rank(Stage::Snapshotted));
+                    let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
+                    reply.epoch = of_cut.or(latest.map(|epoch| Decimal(epoch.0)));
+                    if has_room && let Some(complete) = self.receipts.for_client(receipt) {
+                        long_bytes =
+                            long_bytes.saturating_add(complete.hand_overs.to_bytes().len());
+                        reply.receipt = Some(HexBytes(complete.to_bytes()));
+                    }
+                } else if wants_receipt
+                    && has_room
+                    && let Some(bytes) = self.receipts.of_history(*id).await.map(|it| it.to_bytes())
                 {
-                    hand_over_bytes =
-                        hand_over_bytes.saturating_add(complete.hand_overs.to_bytes().len());
-                    reply.receipt = Some(HexBytes(complete.to_bytes()));
+                    long_bytes = long_bytes.saturating_add(bytes.len());
+                    reply.receipt = Some(HexBytes(bytes));
                 }
             }
-            Ok(reply)
-        });
-        each.collect()
+            outcomes.push(outcome);
+        }
+        outcomes
     }
 
     pub(crate) async fn get_counters(&self, _: schema::Empty) -> Result<Counters, RpcError> {
