@@ -702,7 +702,10 @@ impl World {
                             self.counts.settled_s = (self.now - self.end) / 1_000_000;
                             self.end_load();
                         }
-                        let allowed = if self.faults.fetches_slowly() {
+                        // After a leap, a shard's time runs at half speed or less, and the timers
+                        // of its programs with it.
+                        let is_slowed = self.watch.leapt.is_some() && open == self.open_tasks();
+                        let allowed = if self.faults.fetches_slowly() || is_slowed {
                             4 * PROGRESS_US
                         } else {
                             PROGRESS_US

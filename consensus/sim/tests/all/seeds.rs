@@ -245,3 +245,11 @@ fn seeds_that_failed_once_pass() {
     let short = Options { small: true, seats: Some(true), seconds: 15, ..Options::default() };
     assert_eq!(simulate(284, short).verdict, Verdict::Passed);
 }
+
+/// A shard whose clocks have leapt ahead also has a dead proposer, so half a minute of a program's
+/// timers takes three times as long.
+#[test]
+fn the_timers_of_a_shard_that_is_ahead_end_by_its_own_time() {
+    let outcome = simulate(9_211_021, Options { small: true, fetch: true, ..Options::default() });
+    assert_eq!(outcome.verdict, Verdict::Passed);
+}
