@@ -15,8 +15,8 @@ use serde::Deserialize;
 use smt_api::wire::AddressText;
 use smt_genesis::Shape;
 use smt_harness::{Home, Process, Ready, Signal, home, output, ports, probe};
+use smt_types::ShardAddress;
 use smt_types::message::NodeId;
-use smt_types::{Canonical, Genesis, NetworkId, ShardAddress};
 
 use super::namespaces::{self, Links};
 use crate::result::Mode;
@@ -89,8 +89,6 @@ pub struct Processes {
 /// The line that `smt-node dev --json` prints. Its endpoints are in the order of [`Shape::nodes`].
 #[derive(Deserialize)]
 struct DevReady {
-    network: u32,
-    genesis: String,
     rpc: Vec<DevEndpoint>,
 }
 
@@ -155,13 +153,8 @@ impl Processes {
         command.arg("--state").arg(self.home.path("state"));
         self.spawn("all replicas", "dev", &command, wrap)?;
         let ready: DevReady = self.replicas.last().context("no process")?.ready(READY)?;
-        let genesis = Genesis { network: NetworkId(ready.network), ..spec.shape.genesis() };
-        let (_, hash) = smt_genesis::network_of(&genesis).context("the network asked for")?;
-        fs::write(self.genesis_file(), genesis.to_bytes()).context("writing the genesis file")?;
-        ensure!(
-            ready.genesis == hash.to_hex(),
-            "smt-node dev made another network than this program: build both anew"
-        );
+        fs::copy(self.home.path("state/genesis/genesis.bin"), self.genesis_file())
+            .context("copying the genesis file")?;
         Ok(ready.rpc.into_iter().map(|endpoint| endpoint.url).collect())
     }
 

@@ -91,8 +91,9 @@ impl From<FormatError> for Failure {
 pub struct Format {
     /// What messages and the reference call such a file.
     name: &'static str,
-    /// The version that this release reads and writes.
+    /// The version that this release writes, and the latest that it reads.
     pub version: u32,
+    oldest: u32,
     bytes_max: usize,
     is_secret: bool,
 }
@@ -102,7 +103,13 @@ impl Format {
     /// larger file of a later version is still recognised.
     #[must_use]
     pub const fn new(name: &'static str, version: u32) -> Format {
-        Format { name, version, bytes_max: 1 << 20, is_secret: false }
+        Format { name, version, oldest: version, bytes_max: 1 << 20, is_secret: false }
+    }
+
+    /// Also accepts the earlier versions from `oldest` on, which the reader has to tell apart.
+    #[must_use]
+    pub const fn since(self, oldest: u32) -> Format {
+        Format { oldest, ..self }
     }
 
     /// Sets the maximum size of a file, in bytes.
@@ -120,10 +127,10 @@ impl Format {
     /// Checks the version that `bytes` state. Any other problem is left for the parser to report.
     ///
     /// # Errors
-    /// They state another version than this format's.
+    /// They state a version that this format does not accept.
     pub fn check(self, path: &Path, bytes: &[u8]) -> Result<(), Unsupported> {
         match of_line(bytes).or_else(|| of_field(bytes)).unwrap_or(1) {
-            found if found == self.version => Ok(()),
+            found if (self.oldest..=self.version).contains(&found) => Ok(()),
             found => Err(Unsupported::new(path, found, self.version)),
         }
     }

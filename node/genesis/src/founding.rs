@@ -179,6 +179,7 @@ fn with_settings(genesis: Genesis, description: &Description, supply: Amount) ->
     // `false` means that this is no development network. If there are prices, `with_limits` also
     // adds fee accounts whose keys nobody has. They stay unless the description names others.
     let genesis = genesis.with_limits(description.limits.limits(supply, false));
+    let rules = description.operators.iter().map(|(operator, _)| operator.rules());
     Genesis {
         purpose: match (description.kind, description.verifying_keys.clone()) {
             (NetworkKind::Test, key) => Purpose::Test(key),
@@ -186,8 +187,7 @@ fn with_settings(genesis: Genesis, description: &Description, supply: Amount) ->
             (_, None) => Purpose::Value,
         },
         epoch_ms: description.epoch_ms,
-        // These are the first rules, which the operators can raise later.
-        rules: Rules::OBJECTS,
+        rules: rules.min().unwrap_or(Rules::OBJECTS),
         access: description.access,
         currency: description.currency,
         pool: description.pool.clone(),

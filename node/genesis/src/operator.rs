@@ -7,6 +7,9 @@
 //! Each replica's ed25519 key also signs the name and the list of all replicas. So nobody can
 //! change, add, remove or reorder anything, or copy another operator's keys into a file of their
 //! own. A forger can only replace the whole file, which changes its [digest](Operator::digest).
+//!
+//! The versions have the same fields. They differ in the [rules](Operator::rules) with which a
+//! network may start, so that old files keep giving the same genesis.
 
 use crate::Name;
 use crate::address_book::Host;
@@ -15,10 +18,10 @@ use serde::{Deserialize, Serialize};
 use smt_base::version::{Format, FormatError};
 use smt_gossip::{PeerId, SpawnError};
 use smt_types::hash::{self, Domain};
-use smt_types::{Canonical as _, Digest, ReplicaKeys, Signature, Signer as _};
+use smt_types::{Canonical as _, Digest, ReplicaKeys, Rules, Signature, Signer as _};
 use std::path::{Path, PathBuf};
 
-const FORMAT: Format = Format::new("operator file", 1).up_to(BYTES_MAX);
+const FORMAT: Format = Format::new("operator file", 2).since(1).up_to(BYTES_MAX);
 
 /// The maximum number of replicas in one file, which is enough for all seats of the largest
 /// network.
@@ -41,6 +44,7 @@ pub struct Offer {
 /// The content of an operator file, signed by all keys in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operator {
+    version: u32,
     name: Name,
     offers: Vec<Offer>,
     /// Each replica's signature over `digest()`, in the order of `offers`.
@@ -94,7 +98,7 @@ impl Operator {
             Ok(Offer { host: host.clone(), peer: secrets.peer_id()?, keys: secrets.public() })
         };
         let offers = replicas.iter().map(offer).collect::<Result<_, SpawnError>>()?;
-        let unsigned = Operator { name, offers, signatures: Vec::new() };
+        let unsigned = Operator { version: FORMAT.version, name, offers, signatures: Vec::new() };
         let digest = unsigned.digest();
         Ok(Operator {
             signatures: replicas.iter().map(|(_, secrets)| secrets.sign(&digest)).collect(),
@@ -106,6 +110,12 @@ impl Operator {
     #[must_use]
     pub fn name(&self) -> &Name {
         &self.name
+    }
+
+    /// Returns the highest rules with which the operator's replicas may found a network.
+    #[must_use]
+    pub fn rules(&self) -> Rules {
+        if self.version == 1 { Rules::OBJECTS } else { Rules::ALL_CHANNELS }
     }
 
     /// Returns the offered replicas, in the order of their key files `NAME-1.key`, `NAME-2.key`, …
@@ -127,7 +137,7 @@ impl Operator {
         // longer.
         hash::hash_of(
             Domain::Possession,
-            &("operator file", FORMAT.version, self.name.to_string(), offers.collect::<Vec<_>>()),
+            &("operator file", self.version, self.name.to_string(), offers.collect::<Vec<_>>()),
         )
     }
 
@@ -143,7 +153,7 @@ impl Operator {
         let replica = self.offers.iter().zip(&self.signatures).map(entry).collect();
         // Serialising numbers and strings as TOML cannot fail.
         let text =
-            toml::to_string(&File { version: FORMAT.version, name: self.name.clone(), replica })
+            toml::to_string(&File { version: self.version, name: self.name.clone(), replica })
                 .unwrap_or_default();
         format!(
             "# An operator file, for `smt-node genesis build`. It holds no secret. It is signed, \
@@ -182,7 +192,7 @@ impl Operator {
         }
         // Strip control characters, because the file comes from a stranger.
         let message = |error: toml::de::Error| error.message().replace(char::is_control, " ");
-        let File { name, replica, .. } = table.try_into().map_err(message)?;
+        let File { version, name, replica } = table.try_into().map_err(message)?;
         if !(1..=SEATS_MAX).contains(&replica.len()) {
             return Err(format!("it has {} replicas instead of 1 to {SEATS_MAX}", replica.len()));
         }
@@ -191,7 +201,7 @@ impl Operator {
             entry.parse().map_err(|what| format!("replica {number}: {what}"))
         });
         let (offers, signatures) = parsed.collect::<Result<_, _>>()?;
-        Ok(Operator { name, offers, signatures })
+        Ok(Operator { version, name, offers, signatures })
     }
 }
 

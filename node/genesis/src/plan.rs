@@ -6,7 +6,6 @@
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
-use crate::shape::DEVELOPMENT_RULES;
 use crate::{NetworkError, Shape, accounts, network_of};
 use rayon::prelude::*;
 use smt_base::durable;
@@ -16,7 +15,7 @@ use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{
     Access, Address, Amount, Bounded, Currency, Digest, Genesis, Limits, NetworkId, Purpose,
-    ReplicaIndex, ShardAddress,
+    ReplicaIndex, Rules, ShardAddress,
 };
 use std::collections::BTreeMap;
 use std::io;
@@ -170,7 +169,7 @@ impl Plan {
             committees: Bounded::truncated(committees.collect()),
             accounts: Bounded::truncated(money),
             faucets: Bounded::truncated(faucets),
-            rules: DEVELOPMENT_RULES,
+            rules: Rules::NEWEST,
             limits,
             access: self.access,
             currency: self.currency,
@@ -219,7 +218,7 @@ impl Plan {
             seed,
             (accounts, balance),
             named,
-            DEVELOPMENT_RULES,
+            Rules::NEWEST,
             limits,
             self.access,
         );

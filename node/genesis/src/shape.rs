@@ -18,10 +18,6 @@ use smt_types::{
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// The rules with which a development network starts. Its genesis follows from its options and is
-/// rebuilt at each start, so other rules would lock stored networks out.
-pub(crate) const DEVELOPMENT_RULES: Rules = Rules::DRILL;
-
 /// The balance of each development key, in base units.
 pub const ACCOUNT_AMOUNT: u64 = 1_000_000_000;
 /// Balance of each replica's faucet account, in base units.
@@ -313,7 +309,8 @@ impl Shape {
             ),
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
-            rules: DEVELOPMENT_RULES,
+            // Test vectors depend on these rules. `smt-node dev` replaces them with the newest.
+            rules: Rules::DRILL,
             // `true` selects the defaults of a development network, which cap the price of storage.
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }
                 .limits(supply, true),

@@ -17,7 +17,7 @@ use smt_genesis::operator::Operator;
 use smt_genesis::restart::{Remains, output_files};
 use smt_genesis::{AddressBook, GENESIS_FILE, KEYS_DIR, LIGHT_KEY_FILE, NETWORK_FILE};
 use smt_restart::{Choices, LastCut};
-use smt_types::{Canonical as _, Digest, Genesis};
+use smt_types::{Canonical as _, Digest, Genesis, Rules};
 use std::fs;
 use std::path::PathBuf;
 
@@ -173,5 +173,14 @@ pub(super) fn operators(description: &Description, book: &AddressBook) -> String
     };
     let head = ["operator", "fingerprint", "seats"].map(str::to_owned);
     let rows: Vec<_> = [head].into_iter().chain(description.operators.iter().map(row)).collect();
-    format!("\n{}", columns(&rows))
+    let old = description.operators.iter().filter(|(it, _)| it.rules() < Rules::NEWEST);
+    let notes = old.map(|(operator, file)| {
+        let (file, rules) = (file.display(), operator.rules());
+        format!(
+            "{file} is from an earlier release, so a new network starts with rules {rules}. You \
+             can approve rules {} once it runs.\n",
+            Rules::NEWEST
+        )
+    });
+    format!("\n{}{}", columns(&rows), notes.collect::<String>())
 }

@@ -384,10 +384,13 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
     let _turn = turn();
     let [alice, bob] = [1, 2].map(|seed| Person::new(SecretKey::from_seed([seed; 32]), 0));
     let home = Home::empty("1", 3);
-    home.found(&format!(
+    let build = home.describe(&format!(
         "epoch_ms = 200\n[accounts]\n{} = {BALANCE}",
         alice.address.to_bech32(Hrp::Main)
     ));
+    // One file of release 0.1.0 makes the network start with rules 1.
+    home.sign_as_version_1("bob");
+    home.found_with(build);
     let mut site = Site::start(home, Vec::new());
     let first = site.pay("root-1", &alice, 0, &bob);
 
@@ -451,7 +454,7 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
 
     let all = ["root-0", "root-1", "root-2"];
     site.follow_guide("New rules", "root", &[("all", &all), ("quorum", &all[..2])]);
-    site.refuses("root-0", "seat withdraw --rules 2", "too late");
+    site.refuses("root-0", "seat withdraw --rules 3", "too late");
     site.kill("root-2");
     site.pay("root-1", &alice, 1, &bob);
     site.verify(&first);

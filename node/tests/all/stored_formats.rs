@@ -183,29 +183,38 @@ impl Samples {
     /// Asserts that `reader` refuses version 2 of a file as such, however the file states it.
     #[track_caller]
     fn refuses_later<T>(&self, name: &str, reader: impl Fn() -> Result<T, String>) {
+        self.refuses_after(1, name, reader);
+    }
+
+    /// The same for the version after the `known` one.
+    #[track_caller]
+    fn refuses_after<T>(&self, known: u8, name: &str, reader: impl Fn() -> Result<T, String>) {
+        let next = known + 1;
         let sample = fs::read(self.path(name)).unwrap_or_default();
         let novel = "novel ".repeat(3_000);
         let later = match sample.as_slice() {
             [b's', b'm', b't', b' ' | b'-', ..] => {
                 let at = sample.iter().position(|byte| *byte == b'1').unwrap();
-                vec![[&sample[..at], b"2\n", novel.as_bytes()].concat()]
+                vec![[&sample[..at], format!("{next}\n").as_bytes(), novel.as_bytes()].concat()]
             }
             [mark @ .., _]
                 if [b"gens", b"rcpt", b"hist"].iter().any(|it| mark.starts_with(*it)) =>
             {
-                vec![[&mark[..4], &[2], novel.as_bytes()].concat()]
+                vec![[&mark[..4], &[next], novel.as_bytes()].concat()]
             }
             _ => vec![
-                format!("smt-later 2\n{novel}").into_bytes(),
-                format!("{{\"novel\": \"{novel}\", \"version\": 2}}").into_bytes(),
-                format!("novel = \"{novel}\"\nversion = 2\n").into_bytes(),
+                format!("smt-later {next}\n{novel}").into_bytes(),
+                format!("{{\"novel\": \"{novel}\", \"version\": {next}}}").into_bytes(),
+                format!("novel = \"{novel}\"\nversion = {next}\n").into_bytes(),
             ],
         };
         for content in later {
             let error = self.refusal(name, &content, &reader);
-            let words =
-                "format version 2, but this release reads version 1: install a newer release";
-            assert!(error.contains(words), "{name}: {error}");
+            let words = format!(
+                "format version {next}, but this release reads version {known}: install a newer \
+                 release"
+            );
+            assert!(error.contains(&words), "{name}: {error}");
             assert!(!error.contains("damaged") && !error.contains("set-aside"), "{name}: {error}");
         }
     }
@@ -268,6 +277,24 @@ fn the_files_of_founders_keep_version_1() {
     let keys = KeyFile::read(&samples.path("keys/ada-1.key")).unwrap().secrets();
     assert_eq!(keys.public(), operator.offers()[0].keys);
     assert_eq!(keys.peer_id().unwrap(), operator.offers()[0].peer);
+}
+
+#[test]
+fn operator_files_of_version_2_found_a_network_with_rules_3() {
+    let samples = Samples::copy(true);
+    let rules = |out: &str| {
+        let said = samples.run(&format!("genesis build aurora.toml --out {out}")).unwrap();
+        let rules = samples.decoded::<Genesis>(&format!("{out}/genesis.bin")).rules;
+        assert_eq!(said.contains("eve.operator is from an earlier release"), rules == Rules(1));
+        rules
+    };
+    let newer = Path::new(REPOSITORY).join("node/tests/all/stored_formats/version-2");
+    for (number, file) in files_in(&newer).iter().enumerate() {
+        assert_eq!(rules(&format!("mixed-{number}")), Rules(1), "an old file is left");
+        assert_eq!(Operator::read(file).unwrap().to_toml(), fs::read_to_string(file).unwrap());
+        samples.write(file.file_name().unwrap(), fs::read(file).unwrap());
+    }
+    assert_eq!(rules("new"), Rules(3));
 }
 
 #[test]
@@ -500,7 +527,8 @@ fn bare_values_keep_version_1() {
 fn later_versions_of_operators_files_are_refused_as_such() {
     let samples = Samples::copy(false);
     let (path, state) = (|name| samples.path(name), samples.path("state"));
-    samples.refuses_later("ada.operator", || Description::read(&path("aurora.toml")).map_err(text));
+    samples
+        .refuses_after(2, "ada.operator", || Description::read(&path("aurora.toml")).map_err(text));
     samples.refuses_later("aurora.toml", || Description::read(&path("aurora.toml")).map_err(text));
     samples.refuses_later("net/network.toml", || {
         AddressBook::read(&path("net/network.toml")).map_err(text)

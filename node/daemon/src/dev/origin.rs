@@ -12,7 +12,7 @@ use smt_genesis::GENESIS_FILE;
 use smt_genesis::restart::{Remains, output_files};
 use smt_genesis::shape::{CurrencyText, Shape};
 use smt_restart::{Choices, LastCut, Start};
-use smt_types::{Canonical as _, Genesis};
+use smt_types::{Canonical as _, Genesis, Rules};
 use std::path::PathBuf;
 
 /// Computes the final state of the network whose exports are in `paths`. Returns `None` if
@@ -54,7 +54,7 @@ pub fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<G
         );
         return Ok(kept);
     }
-    let (mut genesis, mut files) = (state.shape().genesis(), Vec::new());
+    let (mut genesis, mut files) = (newest(state), Vec::new());
     if let Some(cut) = original {
         let start;
         (genesis, start) = copy(state, cut)?;
@@ -75,5 +75,10 @@ pub fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<G
 /// Returns the genesis with which the network in `state` continues `cut`, and its shards' start
 /// states.
 fn copy(state: &StateDir, cut: &LastCut) -> anyhow::Result<(Genesis, Start)> {
-    Ok(cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..state.shape().genesis() })?)
+    Ok(cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..newest(state) })?)
+}
+
+/// Returns the genesis of the shape in `state`, with the newest rules.
+fn newest(state: &StateDir) -> Genesis {
+    Genesis { rules: Rules::NEWEST, ..state.shape().genesis() }
 }

@@ -150,7 +150,7 @@ impl Shard {
         let Seats { rules, rules_known, .. } = self.seats;
         ensure!(
             new.0 > rules,
-            "shard {} has rules {rules}, and their number only rises",
+            "shard {} already has rules {rules}, and their number only rises",
             self.info.shard
         );
         ensure!(

@@ -81,7 +81,7 @@ fn the_network_follows_from_the_content_of_the_files_alone() {
     let Founded { genesis, book, .. } = &founded;
     assert_eq!(
         (genesis.kind(), genesis.rules, genesis.faucets.len()),
-        (NetworkKind::Test, Rules::OBJECTS, 1)
+        (NetworkKind::Test, Rules::ALL_CHANNELS, 1)
     );
     assert!(genesis.limits.prices.is_some());
     book.check(genesis).unwrap();
@@ -340,7 +340,7 @@ fn a_network_of_value_burns_no_fees() {
         .build(&with(&format!("fee_accounts = {:?}", [&third, &first, &second])))
         .unwrap()
         .genesis;
-    assert_eq!((genesis.kind(), genesis.rules), (NetworkKind::Value, Rules::OBJECTS));
+    assert_eq!((genesis.kind(), genesis.rules), (NetworkKind::Value, Rules::ALL_CHANNELS));
     let collectors: Vec<String> =
         genesis.fee_accounts.iter().map(|address| address.to_bech32(genesis.hrp())).collect();
     assert_eq!(collectors, [first.clone(), second, third]);

@@ -3,11 +3,13 @@
 
 use crate::support::net::{Endpoint, LONG, Net, PROGRAM, Person, Process, reserve_ports, smt};
 use smt_api::schema::WaitFor;
-use smt_genesis::{AddressBook, load_account};
+use smt_genesis::operator::Operator;
+use smt_genesis::{AddressBook, KeyFile, load_account};
 use smt_harness::{Ready, Signal, output, probe};
-use smt_types::ShardAddress;
 use smt_types::address::Hrp;
+use smt_types::hash::{Domain, hash_of};
 use smt_types::message::NodeId;
+use smt_types::{ShardAddress, Signer as _};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::ops::Deref;
@@ -99,6 +101,23 @@ impl Home {
         let mut build = self.command("genesis build net.toml --out net");
         build.current_dir(&self.dir);
         build
+    }
+
+    /// Turns an operator's file into the one that release 0.1.0 writes for the same keys.
+    pub fn sign_as_version_1(&self, name: &str) {
+        let file = self.path(&format!("{name}.operator"));
+        let operator = Operator::read(&file).unwrap();
+        let offers = operator.offers().iter();
+        let offers: Vec<_> =
+            offers.map(|it| (it.host.to_string(), it.peer.to_bytes(), &it.keys)).collect();
+        let digest = hash_of(Domain::Possession, &("operator file", 1u32, name, offers));
+        let mut text = operator.to_toml().replace("version = 2", "version = 1");
+        for number in 1..=operator.offers().len() {
+            let keys = KeyFile::read(&self.path(&format!("keys/{name}-{number}.key"))).unwrap();
+            let sign = |digest| hex::encode(keys.secrets().sign(digest).0);
+            text = text.replace(&sign(&operator.digest()), &sign(&digest));
+        }
+        fs::write(file, text).unwrap();
     }
 
     /// Builds such a network, and names the key files after their seats, like those of a
