@@ -62,7 +62,7 @@ fn commands(program: Command) -> String {
     // outline. Also correct a flag's syntax, because `clap_markdown` ignores `require_equals`,
     // and a usage that is written by hand, in front of which it repeats the parent command.
     page.replace("###### ", "")
-        .replace("--exact-ports <BOOL>", "--exact-ports[=<BOOL>]")
+        .replace(" <BOOL>", "[=<BOOL>]")
         .replace("smt-node wallet smt-node ", "smt-node ")
 }
 
