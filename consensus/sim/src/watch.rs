@@ -341,7 +341,9 @@ impl Watch {
                     Stage::Certified => self.certified(node, *id, batch, *index, store),
                     Stage::Final => {
                         self.finals.insert(*id);
-                        self.final_under(batch, *id)?;
+                        if let Some(committee) = self.seats.batches.get(batch).copied() {
+                            self.final_under(&committee, *id)?;
+                        }
                         self.final_event(node, *id, *epoch)
                     }
                     Stage::Snapshotted => {

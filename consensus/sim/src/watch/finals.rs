@@ -46,7 +46,7 @@ impl Watch {
             if let Some(epoch) = self.applied.sign(id, applied, quorum)
                 && self.finals.insert(id)
             {
-                self.final_under(&applied.header, id)?;
+                self.final_under(&applied.committee, id)?;
                 self.final_event(liar, id, epoch)?;
             }
         }
@@ -72,7 +72,7 @@ impl Watch {
             self.is_not_frozen(from, id, applied.open_epoch)?;
             let Some(epoch) = self.applied.sign(id, applied, quorum) else { continue };
             self.finals.insert(id);
-            self.final_under(&applied.header, id)?;
+            self.final_under(&applied.committee, id)?;
             if self.model.epoch(from.shard) >= epoch {
                 self.is_joined(from.shard, id, epoch)?;
             } else {

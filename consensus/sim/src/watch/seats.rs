@@ -133,9 +133,9 @@ impl Watch {
         self.seats.in_history.extend(proven);
     }
 
-    /// A payment is final by applied records for `batch`.
-    pub(super) fn final_under(&mut self, batch: &Digest, id: PaymentId) -> Check {
-        let Some(committee) = self.seats.batches.get(batch) else { return Ok(()) };
+    /// A payment is final by applied records that name `committee`. A liar's record may name the
+    /// batch of another committee, so the batch does not tell under which one it counts.
+    pub(super) fn final_under(&mut self, committee: &Digest, id: PaymentId) -> Check {
         if !self.seats.closed.contains(committee) {
             self.seats.finals.entry(*committee).or_default().push(id);
             return Ok(());

@@ -253,3 +253,10 @@ fn the_timers_of_a_shard_that_is_ahead_end_by_its_own_time() {
     let outcome = simulate(9_211_021, Options { small: true, fetch: true, ..Options::default() });
     assert_eq!(outcome.verdict, Verdict::Passed);
 }
+
+/// After a change of seats, a liar signs a batch of the old committee as applied under the new name.
+#[test]
+fn a_payment_is_final_under_the_committee_that_its_records_name() {
+    let outcome = simulate(9_229_024, Options { small: true, fetch: true, ..Options::default() });
+    assert_eq!(outcome.verdict, Verdict::Passed);
+}
