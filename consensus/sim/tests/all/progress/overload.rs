@@ -48,6 +48,8 @@ fn cuts_go_on_while_a_gateway_is_offered_five_times_the_capacity() {
     let (payer, payee) = (lab.shape.patrons[0], lab.owner(0, 1).address);
     let (mut processors, mut seq, began) = (<[Processor; 4]>::default(), 0, lab.now);
     let (mut newest, mut cut_at) = (epoch(&lab, 1), lab.now);
+    let paid = |lab: &Lab| BTreeSet::from_iter(lab.stages(0, Stage::Final)).len() as u64;
+    let mut early = 0;
     while lab.now < began + 20 * SECOND {
         while seq < 5 * (lab.now - began) / PAYMENT_US {
             let queued = lab.replica(0).queued();
@@ -58,13 +60,17 @@ fn cuts_go_on_while_a_gateway_is_offered_five_times_the_capacity() {
             seq += 1;
         }
         work(&mut lab, &mut processors);
+        // The rate is taken after the first second, which the voters need for the first batches.
+        if lab.now == began + SECOND {
+            early = paid(&lab);
+        }
         if epoch(&lab, 1) > newest {
             (newest, cut_at) = (epoch(&lab, 1), lab.now);
         }
         assert!(lab.now - cut_at <= 3 * SECOND, "no cut follows {newest}");
     }
-    let paid = |lab: &Lab| BTreeSet::from_iter(lab.stages(0, Stage::Final)).len() as u64;
-    assert!(paid(&lab) * PAYMENT_US >= 17 * SECOND, "only {} payments are final", paid(&lab));
+    let percent = 100 * (paid(&lab) - early) * PAYMENT_US / (19 * SECOND);
+    assert!(percent >= 85, "payments become final at {percent} % of the capacity");
     (0..5 * SECOND / STEP_US).for_each(|_| work(&mut lab, &mut processors));
     assert_eq!(paid(&lab), seq, "what was admitted is final");
 }
