@@ -8,7 +8,7 @@ use crate::store::Store;
 use crate::watch::Broken;
 use smt_consensus::{Network, Replica, Write, adopt, channels, stored};
 use smt_ledger::ShardLedger;
-use smt_ledger::snapshot::{Assembly, Outbox};
+use smt_ledger::snapshot::{Assembly, Held, Outbox};
 use smt_types::Epoch;
 use smt_types::message::NodeId;
 
@@ -20,7 +20,17 @@ pub(crate) struct Fetched {
 }
 
 impl Fetched {
-    /// Transfers the newest cut of `replica`, and verifies it as the replica `me` would, whose own
+    /// Returns the cut that `replica` can serve: its newest, or else the one that it holds.
+    pub(crate) fn offer(replica: &Replica<ShardLedger>, store: &Store) -> Option<Epoch> {
+        let held = replica.ledger().held().map(Held::epoch);
+        let is_complete = |epoch: &Epoch| {
+            replica.state_header(store, *epoch).is_some()
+                && stored::decision(store, *epoch).is_some()
+        };
+        [replica.decided()].into_iter().chain(held).find(is_complete)
+    }
+
+    /// Transfers the cut that `replica` offers, and verifies it as the replica `me` would, whose own
     /// newest cut is `before`. Returns `None` if the cut's committee has been replaced since,
     /// because nobody accepts such a state.
     pub(crate) fn download(
@@ -30,13 +40,16 @@ impl Fetched {
     ) -> Result<Option<Fetched>, Broken> {
         let refused = |error| ("a fetched state is accepted", format!("{error}"));
         let (shard, checker) = (me.shard, &StandInChecker);
-        let (epoch, succession) =
-            (replica.decided(), stored::succession(store, network.committee(shard).unwrap()));
+        let epoch = Fetched::offer(replica, store).unwrap();
+        let succession = stored::succession(store, network.committee(shard).unwrap());
         if succession.newest().since().0 > epoch.0 + 1 {
+            replica.ledger_mut().release();
             return Ok(None);
         }
 
-        replica.ledger_mut().hold();
+        if epoch == replica.decided() {
+            replica.ledger_mut().hold();
+        }
         let (certified, decision) =
             replica.state_header(store, epoch).zip(stored::decision(store, epoch)).unwrap();
         let manifest = replica.ledger().held().unwrap().manifest(certified, decision);

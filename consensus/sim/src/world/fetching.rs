@@ -2,6 +2,12 @@
 
 use super::*;
 
+/// A replica that is this many cuts behind fetches a state as soon as it can.
+const FAR_EPOCHS: u64 = 6;
+
+/// A held cut is released after this many later cuts, as a node's is when its lease ends.
+const HELD_EPOCHS: u64 = 32;
+
 impl World {
     /// Lets each replica that is far behind fetch a state, and now and then one that is hardly
     /// late.
@@ -10,11 +16,18 @@ impl World {
         for node in self.machines(|node| self.faults.fetches && !node.has_forged && is_free(node)) {
             let decided = |node: usize| self.nodes[node].replica.as_ref().unwrap().decided().0;
             let own = decided(node);
-            let mut sources = self.machines(|other| self.can_serve(other, node));
-            sources.retain(|source| decided(*source) > own);
+            let mut sources = self.machines(|other| {
+                self.is_source(other, node)
+                    && other.replica.as_ref().is_some_and(|replica| {
+                        Fetched::offer(replica, &other.store).is_some_and(|cut| cut.0 > own)
+                    })
+            });
             self.pruning.shuffle(&mut sources);
-            let Some(source) = sources.pop() else { continue };
-            if decided(source) - own < 6 && !self.pruning.chance(300) {
+            let Some(source) = sources.pop() else {
+                self.hold_cuts_for(node);
+                continue;
+            };
+            if decided(source) - own < FAR_EPOCHS && !self.pruning.chance(300) {
                 continue;
             }
             let me = (self.nodes[node].replica.as_ref().unwrap().me(), Epoch(own));
@@ -31,9 +44,24 @@ impl World {
         Ok(())
     }
 
-    /// Whether `source` is a connected member of the shard of `node`, and rests on a durable cut
-    /// with enough signatures.
-    fn can_serve(&self, source: &Node, node: usize) -> bool {
+    /// Lets the sources of a replica that is far behind hold their newest cut, so that they can
+    /// still serve it once its header has enough signatures.
+    fn hold_cuts_for(&mut self, node: usize) {
+        let own = self.nodes[node].replica.as_ref().unwrap().decided();
+        for source in self.machines(|other| self.is_source(other, node)) {
+            let replica = self.nodes[source].replica.as_mut().unwrap();
+            let newest = replica.decided();
+            let is_useful = |cut: Epoch| cut > own && cut.0 + HELD_EPOCHS > newest.0;
+            if newest.0 >= own.0 + FAR_EPOCHS
+                && !replica.ledger().held().is_some_and(|held| is_useful(held.epoch()))
+            {
+                replica.ledger_mut().hold();
+            }
+        }
+    }
+
+    /// Whether `source` is a connected member of the shard of `node`, and rests on a durable cut.
+    fn is_source(&self, source: &Node, node: usize) -> bool {
         let (shard, Some(replica)) = (self.nodes[node].id.shard, &source.replica) else {
             return false;
         };
@@ -44,7 +72,6 @@ impl World {
             && self.is_honest(source)
             && source.waiting.is_empty()
             && !replica.ledger().is_executing()
-            && replica.state_header(&source.store, replica.decided()).is_some()
             && !self.blocked.keys().any(is_cut_off)
     }
 

@@ -254,6 +254,14 @@ fn the_timers_of_a_shard_that_is_ahead_end_by_its_own_time() {
     assert_eq!(outcome.verdict, Verdict::Passed);
 }
 
+/// A liar withholds its header signatures while cuts go on, so the newest cut can never be served.
+#[test]
+fn a_late_replica_gets_a_held_cut_whose_quorum_is_overdue() {
+    let (small, fetch, level) = (true, true, Some(1));
+    let options = Options { small, fetch, level, seconds: 10, ..Options::default() };
+    assert_eq!(simulate(9_250_023, options).verdict, Verdict::Passed);
+}
+
 /// After a change of seats, a liar signs a batch of the old committee as applied under the new name.
 #[test]
 fn a_payment_is_final_under_the_committee_that_its_records_name() {
