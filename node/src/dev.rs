@@ -296,7 +296,7 @@ impl DevCommand {
             std::thread::spawn(stop_with_parent);
         }
         let mut network = tokio::select! {
-            network = DevNetwork::start_with(genesis, options, state) => network?,
+            network = DevNetwork::start(genesis, options, state) => network?,
             // 130 is the conventional exit code after Ctrl-C.
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };

@@ -309,7 +309,8 @@ impl Shape {
             ),
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
-            // Test vectors depend on these rules. `smt-node dev` replaces them with the newest.
+            // These rules are fixed, because stored test files name the hash of such a genesis.
+            // `smt-node dev` puts the newest rules in their place.
             rules: Rules::DRILL,
             // `true` selects the defaults of a development network, which cap the price of storage.
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }

@@ -146,17 +146,12 @@ pub struct DevNetwork {
 }
 
 impl DevNetwork {
-    /// Opens all stores, starts all replicas, connects them and serves their endpoints.
+    /// Opens all stores, starts all replicas, connects them and serves their endpoints. The
+    /// committees of `genesis` must match the shape in `state`.
     ///
     /// # Errors
     /// [`DevError`]. Replicas that have already started stop when the process exits.
-    pub async fn start(options: DevOptions, state: StateDir) -> Result<DevNetwork, DevError> {
-        DevNetwork::start_with(state.shape().genesis(), options, state).await
-    }
-
-    /// Starts the network like `start`, but from the given genesis. Its committees must match the
-    /// shape in `state`.
-    pub async fn start_with(
+    pub async fn start(
         genesis: Genesis,
         options: DevOptions,
         state: StateDir,

@@ -708,8 +708,10 @@ impl Local {
         };
         let state = StateDir::prepare(None, &shape, false, false)
             .expect("a temporary directory can be made");
+        let genesis = smt_daemon::dev::origin::prepare(&state, None).expect("a genesis is written");
         let network = runtime.block_on(async {
-            let network = DevNetwork::start(options, state).await.expect("the network starts");
+            let network =
+                DevNetwork::start(genesis, options, state).await.expect("the network starts");
             network.wait_ready(LONG).await.expect("the network becomes ready");
             network
         });
