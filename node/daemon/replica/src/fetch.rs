@@ -18,7 +18,7 @@ use crate::handle::ReplicaHandle;
 use crate::job::{Adoption, Job};
 use crate::peers::PeerBook;
 use crate::sync::file;
-use crate::sync::lag::{FOLLOWER_AT_GENESIS, LagTracker, Need};
+use crate::sync::lag::{LagTracker, Need};
 use crate::sync::search::{Search, SearchError, Step};
 use crate::sync::state::{ImportError, ShardState};
 use smt_consensus::Network;
@@ -76,17 +76,14 @@ impl Fetch {
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
         let roster = self.handle.gate.roster().clone();
         let search = Search { node, swarm, peer_book, roster, is_for_seat: self.is_for_seat };
-        let (mut pause, mut tracker) = (CHECK_INTERVAL, LagTracker::new(self.epoch_us));
+        let (mut pause, mut tracker) =
+            (CHECK_INTERVAL, LagTracker::new(self.epoch_us, self.is_for_seat));
         self.clear_spare_side().await;
         loop {
             let epoch = self.handle.status().epoch;
             let is_empty = self.lacks_state && epoch == 0;
-            let need = match tracker.assess(epoch, &self.handle.pulse()) {
-                _ if is_empty => Need::Yes,
-                Need::Beyond(_) if epoch == 0 && !self.is_for_seat => FOLLOWER_AT_GENESIS,
-                need => need,
-            };
-            match self.fetch(&search, need).await {
+            let need = tracker.assess(epoch, &self.handle.pulse());
+            match self.fetch(&search, if is_empty { Need::Yes } else { need }).await {
                 Ok(Some(cut)) => {
                     pause = CHECK_INTERVAL;
                     tracker.adopted(cut, &self.handle.pulse());

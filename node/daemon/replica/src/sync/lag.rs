@@ -7,9 +7,10 @@
 use crate::gauges::Pulse;
 use smt_types::Epoch;
 
-/// The time that catching up cut by cut may take, in microseconds. Each row of the state adds
-/// `ROW_US`, which is several times what fetching a row takes.
+/// A node fetches a state if catching up cut by cut would take longer than this, in microseconds.
 const CATCH_UP_US: u64 = 120_000_000;
+
+/// A large state is slow to fetch too, so each of its rows adds this much to [`CATCH_UP_US`].
 const ROW_US: u64 = 200;
 
 /// The time that catching up is assumed to take for an epoch until it is measured, in microseconds.
@@ -18,9 +19,9 @@ const EPOCH_US: u64 = 10_000;
 /// A node that is at most this many epochs behind catches up cut by cut, however slowly it gains.
 const REACH_MIN: u64 = 64;
 
-/// The need of a follower that starts from the genesis. It has no votes that old ids could matter
-/// to, and its user is waiting.
-pub(crate) const FOLLOWER_AT_GENESIS: Need = Need::Beyond(8);
+/// A follower that starts from the genesis catches up with at most this many epochs, because its
+/// user is waiting. It never votes, so it does not need the request ids that it skips.
+const REACH_OF_NEW_FOLLOWER: u64 = 8;
 
 /// Whether a node needs a later state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +36,8 @@ pub(crate) enum Need {
 pub(crate) struct LagTracker {
     /// The length of the shard's epochs, in microseconds.
     epoch_us: u64,
+    /// Whether the node has a seat or is waiting for one.
+    is_for_seat: bool,
     /// The replica's newest epoch at the last check, and how many epochs it was behind then.
     last: Option<(u64, u64)>,
     /// The lag up to which another fetch would not help, in microseconds. It is set after a fetch.
@@ -44,8 +47,8 @@ pub(crate) struct LagTracker {
 }
 
 impl LagTracker {
-    pub(crate) fn new(epoch_us: u64) -> LagTracker {
-        LagTracker { epoch_us, last: None, lag_us_max: None, began: None }
+    pub(crate) fn new(epoch_us: u64, is_for_seat: bool) -> LagTracker {
+        LagTracker { epoch_us, is_for_seat, last: None, lag_us_max: None, began: None }
     }
 
     /// Records that the replica has just adopted the state of the cut with this epoch and time.
@@ -68,6 +71,7 @@ impl LagTracker {
         match self.last.replace((epoch, pulse.behind)) {
             Some((before, 1..)) if before == epoch && pulse.behind > 0 => Need::Yes,
             Some((before, _)) if before < epoch && is_within => Need::No,
+            _ if epoch == 0 && !self.is_for_seat => Need::Beyond(REACH_OF_NEW_FOLLOWER),
             // The shard has stopped, and may be waiting for this replica.
             Some((before, behind @ 1..)) if before.saturating_add(behind) == newest => {
                 Need::Beyond(REACH_MIN)
@@ -76,8 +80,8 @@ impl LagTracker {
         }
     }
 
-    /// Returns how many epochs the replica can gain on its shard in the time allowed, at the rate
-    /// at which it has gained since it fell behind.
+    /// Returns how many epochs the replica may be behind and still catch up in time. This assumes
+    /// that it goes on gaining on its shard as quickly as it has since it fell behind.
     fn reach(&mut self, epoch: u64, pulse: &Pulse) -> u64 {
         let is_far = pulse.behind > REACH_MIN;
         let began = self.began.filter(|_| is_far);
@@ -106,7 +110,7 @@ mod tests {
 
     #[test]
     fn a_replica_that_catches_up_from_a_long_fetch_does_not_fetch_again() {
-        let mut tracker = LagTracker::new(SECOND);
+        let mut tracker = LagTracker::new(SECOND, true);
         tracker.adopted((Epoch(100), 100 * SECOND), &pulse(0, 400));
         for (epoch, now, need) in [
             (130, 410, Need::No),
@@ -121,7 +125,7 @@ mod tests {
 
     #[test]
     fn the_reach_follows_the_speed_of_catching_up_and_the_size_of_the_state() {
-        let mut tracker = LagTracker::new(SECOND);
+        let mut tracker = LagTracker::new(SECOND, true);
         for (epoch, now, rows, reach) in [
             (100, 1_000, 0, 12_000),
             // It gains five epochs a second.
@@ -138,8 +142,17 @@ mod tests {
     }
 
     #[test]
+    fn a_new_follower_fetches_a_state_much_sooner_than_a_new_seat() {
+        let need = |is_for_seat, epoch| {
+            LagTracker::new(SECOND, is_for_seat).assess(epoch, &pulse(epoch, 9))
+        };
+        assert_eq!(need(false, 0), Need::Beyond(8));
+        assert_eq!([need(true, 0), need(false, 1)], [Need::Beyond(12_000); 2]);
+    }
+
+    #[test]
     fn a_shard_that_has_stopped_does_not_wait_for_minutes_of_catching_up() {
-        let mut tracker = LagTracker::new(SECOND);
+        let mut tracker = LagTracker::new(SECOND, true);
         tracker.assess(100, &pulse(100, 1_000));
         let later = Pulse { behind: 800, ..pulse(200, 1_010) };
         assert_eq!(tracker.assess(200, &later), Need::Beyond(REACH_MIN));
