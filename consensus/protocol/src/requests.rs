@@ -181,8 +181,11 @@ impl Requests {
         if stored.is_none_or(|span| span.epoch != epoch) {
             // The ids of an earlier network are in none of this one's epochs.
             let can_learn = span.epoch > Epoch(0) || cx.ledger.restarted_us() == 0;
-            gaps.push(RequestGap { after: span.epoch, last: epoch, floor_us: span.floor_us });
-            gaps.retain(|_| can_learn && span.epoch < epoch);
+            if can_learn && span.epoch < epoch {
+                gaps.push(RequestGap { after: span.epoch, last: epoch, floor_us: span.floor_us });
+            } else {
+                gaps.clear();
+            }
             span.floor_us = span.floor_us.max(newest_us);
             let new = ahead.iter().filter(|(key, _)| !REQUESTS.has(cx.reader, *key));
             adopted.extend(new.map(|(key, payment)| REQUESTS.put(*key, payment)));

@@ -11,7 +11,8 @@ use std::collections::VecDeque;
 /// The limit after a start. Even a slow shard finishes so many payments before its next cut.
 const INITIAL: u64 = 256;
 
-/// Below this limit, the fixed cost of a batch would outweigh that of its payments.
+/// The lowest limit. With fewer payments, a batch's signatures and syncs would cost more than they
+/// do.
 const MIN: u64 = 64;
 
 /// A batch stops counting after this many targets, because it may never become final.

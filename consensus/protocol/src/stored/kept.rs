@@ -4,6 +4,7 @@
 //! this store has skipped.
 
 use super::columns::{CUTS, FETCHED_POSITION, GAPS, HISTORIES_SINCE, PRUNED, THINNED};
+use super::{REQUEST_GAPS, RequestGap};
 use crate::ports::Reader;
 use smt_types::Epoch;
 use smt_types::cut::Decision;
@@ -39,6 +40,12 @@ pub fn thinned(reader: &dyn Reader) -> Epoch {
 /// fetched state.
 pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
     GAPS.scan(reader).rows().map(|(fetched, before)| (before, fetched))
+}
+
+/// Returns the newest range of epochs whose request ids this store may lack.
+#[must_use]
+pub fn request_gap(reader: &dyn Reader) -> Option<RequestGap> {
+    REQUEST_GAPS.get(reader, ())?.pop()
 }
 
 /// Returns the log's last position in the newest fetched state, or 0 if there is none. Up to that

@@ -133,8 +133,8 @@ impl Watch {
         self.seats.in_history.extend(proven);
     }
 
-    /// A payment is final by applied records that name `committee`. A liar's record may name the
-    /// batch of another committee, so the batch does not tell under which one it counts.
+    /// Records that a payment has become final under `committee`. Callers take the committee from
+    /// the applied records, because a liar may sign a record for another committee's batch.
     pub(super) fn final_under(&mut self, committee: &Digest, id: PaymentId) -> Check {
         if !self.seats.closed.contains(committee) {
             self.seats.finals.entry(*committee).or_default().push(id);

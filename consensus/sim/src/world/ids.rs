@@ -123,8 +123,7 @@ impl World {
         let learns = |node: &Node| self.faults.ids.is_some() && node.replica.is_some();
         for node in self.machines(|node| learns(node) && self.is_honest(node)) {
             let Node { id, store, .. } = &mut self.nodes[node];
-            let gaps = stored::REQUEST_GAPS.get(&*store, ());
-            let Some(gap) = gaps.and_then(|mut gaps| gaps.pop()) else { continue };
+            let Some(gap) = stored::request_gap(&*store) else { continue };
             let first = Epoch(gap.after.0 + 1);
             let Some(last) = self.pruning.pick(&[None, Some(first), Some(gap.last)]) else {
                 continue;

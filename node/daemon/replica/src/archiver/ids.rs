@@ -14,8 +14,7 @@ use tokio::runtime::Handle;
 /// Returns whether there were any such epochs that this node has.
 pub(super) fn learn(handle: &ReplicaHandle) -> Result<bool, ArchiveError> {
     let store = &**handle.store();
-    let gaps = stored::REQUEST_GAPS.get(store, ());
-    let Some(gap) = gaps.and_then(|mut gaps| gaps.pop()) else { return Ok(false) };
+    let Some(gap) = stored::request_gap(store) else { return Ok(false) };
     let span =
         |(after, last): (Epoch, Epoch)| Span { first: after.0.saturating_add(1), last: last.0 };
     // After a crash, a gap can include executed cuts, whose ids the store has.

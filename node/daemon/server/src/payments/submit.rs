@@ -252,7 +252,7 @@ impl Gateway {
             if let Ok(reply) = &mut outcome {
                 if let Some(receipt) = receipts.get(id) {
                     // Report the epoch of the cut that contains the payment. If there is no such
-                    // cut yet, report the latest epoch that the receipt's applied records name.
+                    // cut yet, report the last epoch whose cut can include it, by its receipt.
                     let of_cut =
                         reply.epoch.filter(|_| rank(reply.stage) >= rank(Stage::Snapshotted));
                     let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
