@@ -703,8 +703,10 @@ impl World {
                             self.end_load();
                         }
                         // After a leap, a shard's time runs at half speed or less, and the timers
-                        // of its programs with it.
-                        let is_slowed = self.watch.leapt.is_some() && open == self.open_tasks();
+                        // of its programs with it. A club's timer ends only with its gas, which
+                        // may last for minutes.
+                        let is_slowed = (self.watch.leapt.is_some() || self.is_club_busy())
+                            && open == self.open_tasks();
                         let allowed = if self.faults.fetches_slowly() || is_slowed {
                             4 * PROGRESS_US
                         } else {

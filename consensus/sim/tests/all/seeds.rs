@@ -254,6 +254,13 @@ fn the_timers_of_a_shard_that_is_ahead_end_by_its_own_time() {
     assert_eq!(outcome.verdict, Verdict::Passed);
 }
 
+/// The club has gas for more than a minute, because its timer runs only about once a second.
+#[test]
+fn a_timer_without_an_end_runs_until_its_gas_is_gone() {
+    let outcome = simulate(9_417_005, Options { small: true, ids: true, ..Options::default() });
+    assert_eq!(outcome.verdict, Verdict::Passed);
+}
+
 /// A liar withholds its header signatures while cuts go on, so the newest cut can never be served.
 #[test]
 fn a_late_replica_gets_a_held_cut_whose_quorum_is_overdue() {
