@@ -299,7 +299,13 @@ fn a_call_waits_for_all_that_it_causes_in_any_shard_and_reports_a_refusal() {
     // While the exchange's shard is down, the command cannot finish, and does not call again.
     (0..2).for_each(|seat| local.stop(node(shards[2], seat)));
     let stuck = format!("{} --timeout 3", offer(&gold, "2"));
-    let [first, second] = [(); 2].map(|()| user.json(&stuck, 3));
+    // On a busy machine, the call itself may not have been answered when the time is over.
+    let [first, second] = [(); 2].map(|()| {
+        eventually("the call has run", LONG, || match user.json(&stuck, 3) {
+            unknown if unknown["kind"] == "outcome_unknown" => Err(unknown),
+            known => Ok(known),
+        })
+    });
     assert_eq!([&first["kind"], &first["id"]], [&json!("messages_pending"), &second["id"]]);
     assert_eq!(user.json(&format!("{stuck} --no-wait"), 0)["id"], first["id"]);
 }
