@@ -42,9 +42,10 @@ pub struct Seats {
     unreceipted: BTreeMap<PaymentId, Vec<(Digest, u16)>>,
     /// Those of them for which a store has been seen to have a history receipt.
     in_history: BTreeSet<PaymentId>,
-    /// The committees of which a member has skipped cuts by fetching a state. It signs no applied
-    /// records for their payments, so a history receipt is enough for those of the closing cut.
-    skipped: BTreeSet<Digest>,
+    /// The committees that may have too few signers for late applied records, so that a history
+    /// receipt is enough for the payments of their closing cut. Either a member has skipped cuts by
+    /// fetching a state, or one lies while another's key is replaced, and so stops signing.
+    short_handed: BTreeSet<Digest>,
     /// Changes of rules that have taken effect.
     pub upgrades: u64,
     /// Changes of budgets that have taken effect.
@@ -89,16 +90,17 @@ impl Seats {
 
     /// A member of `committee` has adopted the state of a later cut.
     pub fn skips_cuts(&mut self, committee: Digest) {
-        self.skipped.insert(committee);
+        self.short_handed.insert(committee);
     }
 
     /// A payment of a closing cut that has no receipt yet.
     #[must_use]
     pub fn open(&self) -> Option<String> {
-        let is_skipped = |(batch, _): &(Digest, u16)| self.skipped.contains(&self.batches[batch]);
+        let may_lack =
+            |(batch, _): &(Digest, u16)| self.short_handed.contains(&self.batches[batch]);
         self.unreceipted
             .iter()
-            .find(|(id, at)| !(self.in_history.contains(id) && at.iter().any(is_skipped)))
+            .find(|(id, at)| !(self.in_history.contains(id) && at.iter().any(may_lack)))
             .map(|(id, _)| format!("{id} is in a closing cut, and no store has a receipt for it"))
     }
 }
@@ -190,6 +192,10 @@ impl Watch {
         }
         if let Some(change) = &announced {
             self.seats.renewed.extend(change.seat().map(|replica| NodeId { shard, replica }));
+            let stays = |liar: &NodeId| liar.shard == shard && Some(liar.replica) != change.seat();
+            if change.seat().is_some() && self.liars.iter().any(stays) {
+                self.seats.short_handed.insert(decision.commits.committee);
+            }
             self.seats.changed_with.get_or_insert(epoch);
             self.seats.has_changed_views |= decision.commits.view.0 > 0;
         }

@@ -20,7 +20,7 @@ impl World {
         }
         for node in self.nodes.iter().filter(|node| !node.is_gone && !node.has_forged) {
             self.watch.receipts(&node.store);
-            if let Some(replica) = node.replica.as_ref().filter(|_| self.faults.fetches) {
+            if let Some(replica) = &node.replica {
                 self.watch.history_receipts(replica.ledger(), &node.store);
             }
         }

@@ -261,6 +261,14 @@ fn a_timer_without_an_end_runs_until_its_gas_is_gone() {
     assert_eq!(outcome.verdict, Verdict::Passed);
 }
 
+/// The replaced seat learns of the hand-over before it executes the closing cut, so its old key signs
+/// no late record. A liar withholds its own.
+#[test]
+fn a_payment_of_a_closing_cut_gets_a_history_receipt_beside_a_liar() {
+    let outcome = simulate(9_453_022, Options { small: true, ids: true, ..Options::default() });
+    assert_eq!(outcome.verdict, Verdict::Passed);
+}
+
 /// A liar withholds its header signatures while cuts go on, so the newest cut can never be served.
 #[test]
 fn a_late_replica_gets_a_held_cut_whose_quorum_is_overdue() {
