@@ -624,7 +624,8 @@ impl World {
     /// The first broken invariant, or what has not come to its end [`PROGRESS_US`] after the end of
     /// faults.
     pub fn run(&mut self) -> Result<(), Broken> {
-        let mut settled = 0;
+        // `unchanged` is what was open at the last look, and since when.
+        let (mut settled, mut unchanged) = (0, (None, 0));
         while let Some(Reverse(entry)) = self.queue.pop() {
             self.now = entry.at;
             match entry.event {
@@ -702,16 +703,10 @@ impl World {
                             self.counts.settled_s = (self.now - self.end) / 1_000_000;
                             self.end_load();
                         }
-                        // After a leap, a shard's time runs at half speed or less, and the timers
-                        // of its programs with it. A club's timer ends only with its gas, which
-                        // may last for minutes.
-                        let is_slowed = (self.watch.leapt.is_some() || self.is_club_busy())
-                            && open == self.open_tasks();
-                        let allowed = if self.faults.fetches_slowly() || is_slowed {
-                            4 * PROGRESS_US
-                        } else {
-                            PROGRESS_US
-                        };
+                        if open != unchanged.0 {
+                            unchanged = (open.clone(), self.now);
+                        }
+                        let allowed = self.patience_us(open.as_ref(), unchanged.1);
                         if let Some(what) = open.filter(|_| self.now > self.end + allowed) {
                             return Err(("progress", what));
                         }

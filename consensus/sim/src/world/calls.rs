@@ -5,7 +5,7 @@ use crate::trader;
 use smt_consensus::{Done, Unordered};
 use smt_ledger::objects::registry_of;
 use smt_types::SignedOperation;
-use smt_types::log::{Item, position_of};
+use smt_types::log::position_of;
 
 /// Mean time between two calls of a trader or of the registry.
 const TRADE_EVERY_US: u64 = 400_000;
@@ -174,12 +174,6 @@ impl World {
     /// The one among them that has run most of a shard's log.
     pub(super) fn newest_ledger(&self, shard: ShardAddress) -> Option<&ShardLedger> {
         self.ledgers().filter(|ledger| ledger.shard() == shard).max_by_key(|ledger| ledger.ran())
-    }
-
-    /// Whether the next task of some shard is a call that a club has scheduled.
-    pub(super) fn is_club_busy(&self) -> bool {
-        let mut tasks = self.ledgers().flat_map(|ledger| ledger.tasks(u64::MAX, 1));
-        tasks.any(|it| matches!(it.item, Item::Due { object, .. } if self.clubs.contains(&object)))
     }
 
     /// What objects still have to do, or to get.

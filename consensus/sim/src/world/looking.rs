@@ -2,6 +2,9 @@
 
 use super::*;
 
+/// How long one payment or task may stay open if it has arisen late.
+const FRESH_US: u64 = 10_000_000;
+
 impl World {
     pub(super) fn look(&mut self) -> Result<(), Broken> {
         self.keeps_budget()?;
@@ -79,6 +82,27 @@ impl World {
                 ));
             }
         }
+        self.open_certificate()
+    }
+
+    /// Returns how long after the end of faults `open` may still be open. It has been so `since`.
+    pub(super) fn patience_us(&self, open: Option<&String>, since: u64) -> u64 {
+        let is_task = open == self.open_tasks().as_ref();
+        let is_fresh = self.now <= since + FRESH_US;
+        if is_fresh && (is_task || open == self.open_certificate().as_ref()) {
+            // New work may keep arising: liars get further payments certified, and a club's timer
+            // runs until its gas is gone.
+            10 * PROGRESS_US
+        } else if self.faults.fetches_slowly() || (is_task && self.watch.leapt.is_some()) {
+            // After a leap, a shard's time runs at half speed or less, and its timers with it.
+            4 * PROGRESS_US
+        } else {
+            PROGRESS_US
+        }
+    }
+
+    /// A payment that is certified and in no cut.
+    fn open_certificate(&self) -> Option<String> {
         // After a rival has won an earlier slot, the payer may lack the money for a certified
         // payment. And a certificate that is lost cannot be made again for an id that is too old.
         let lost = self.watch.certified.iter().find(|(slot, id)| {

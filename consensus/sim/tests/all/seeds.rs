@@ -244,6 +244,9 @@ fn seeds_that_failed_once_pass() {
     // left that batch out as a copy, so its own stamp seemed to be too far ahead.
     let short = Options { small: true, seats: Some(true), seconds: 15, ..Options::default() };
     assert_eq!(simulate(284, short).verdict, Verdict::Passed);
+    // A liar got two more payments certified every two seconds, so one was always open.
+    let dripping = Options { small: true, fetch: true, ..Options::default() };
+    assert_eq!(simulate(9_528_008, dripping).verdict, Verdict::Passed);
 }
 
 /// A shard whose clocks have leapt ahead also has a dead proposer, so half a minute of a program's
