@@ -893,6 +893,12 @@ def planned(stack, _):
     again = pay(payee, 1, id=recent_id, wait="credited")
     check(again.replayed and again.id == recent.id, "a paid id returns its old payment")
     check(pay(customers[name], 50_000, id=old_id).id == first.id, "also from the archive")
+    alone = launcher.call(net.url, "smt_submitTransaction", {"payment": recent.signed.hex()})
+    listed = launcher.call(net.url, "smt_submitTransactions", {"payments": [recent.signed.hex()]})
+    check(
+        alone["stage"] == "credited" and listed["outcomes"] == [{"result": alone}],
+        "its old bytes get the same answer alone and in a list",
+    )
     check(not (later := pay(payee, 2, id=open_id)).replayed, "an open id pays")
     (net.user.home / "later.receipt").write_bytes(later.receipt)
     stale = net.user.attempt("smt-node verify later.receipt --genesis ../ada/net/genesis.bin")

@@ -5,7 +5,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod batches;
-mod counters;
+pub(crate) mod counters;
 pub(crate) mod cursor;
 pub(crate) mod epochs;
 mod histories;
@@ -49,13 +49,9 @@ pub(crate) struct Payments {
 }
 
 impl Payments {
-    pub(crate) async fn submit(&self, payment: HexBytes, wait: WaitFor) -> Outcome {
-        self.submit_all(vec![payment], wait).await.pop().unwrap_or_else(|| Err(no_result()))
-    }
-
     /// Submits payments, and waits until they reach the stage `wait` or the request's deadline
     /// passes. Returns the results in the order of `payments`.
-    pub(crate) async fn submit_all(&self, payments: Vec<HexBytes>, wait: WaitFor) -> Vec<Outcome> {
+    pub(crate) async fn submit_all(&self, payments: &[HexBytes], wait: WaitFor) -> Vec<Outcome> {
         let (mut outcomes, mut homes, mut payees) =
             (BTreeMap::new(), ByShard::new(), BTreeMap::new());
         for (index, bytes) in payments.iter().enumerate() {
@@ -86,7 +82,7 @@ impl Payments {
         });
         outcomes.extend(join_all(submitted).await.into_iter().flatten());
         let mut outcomes: Vec<Outcome> = outcomes.into_values().collect();
-        self.retry_too_old(&payments, &mut outcomes, first).await;
+        self.retry_too_old(payments, &mut outcomes, first).await;
         if wait == WaitFor::Credited {
             self.wait_credited(&mut outcomes, &payees).await;
         }
@@ -244,6 +240,11 @@ impl Payments {
         let params = ByIds { ids: ids.into_iter().map(Into::into).collect() };
         self.forwarder.ask_shard(shard, &Request::waiting(WAIT_CREDITED, &params)).await
     }
+}
+
+/// Returns the outcome of a list of one payment.
+pub(crate) fn only(mut outcomes: Vec<Outcome>) -> Outcome {
+    outcomes.pop().unwrap_or_else(|| Err(no_result()))
 }
 
 fn no_result() -> RpcError {

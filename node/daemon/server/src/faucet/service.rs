@@ -6,7 +6,7 @@ use super::{AccountState, Faucet, Purse};
 use crate::context::{self, after};
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
-use crate::payments::Payments;
+use crate::payments::{Payments, only};
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{CallFaucet, GetNodeInfo, MethodDef as _};
@@ -98,7 +98,7 @@ impl FaucetService {
             block_in_place(|| purse.sign(&self.node.view.genesis, state, client, payee, amount))?;
         // The faucet is the payer, so retrying this payment is its job, not the caller's.
         loop {
-            match self.payments.submit(HexBytes(signed.to_bytes()), wait).await {
+            match only(self.payments.submit_all(&[HexBytes(signed.to_bytes())], wait).await) {
                 Err(error) if error.retryable && after(RETRY_PAUSE) < context::deadline() => {
                     tokio::time::sleep(RETRY_PAUSE).await
                 }
@@ -118,7 +118,7 @@ impl FaucetService {
             let Ok(state) = self.account(purse).await else { continue };
             let pending = block_in_place(|| purse.pending(state.next_seq));
             // A payment stays pending until a cut has used its seq, so the answers do not matter.
-            drop(self.payments.submit_all(pending, WaitFor::Received).await);
+            drop(self.payments.submit_all(&pending, WaitFor::Received).await);
         }
     }
 
