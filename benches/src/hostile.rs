@@ -100,7 +100,7 @@ pub struct Options {
     #[arg(long, value_name = "DIR")]
     pub state: Option<PathBuf>,
     /// Write the figures to this file, with memory and disk for each second.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::report::json::writable)]
     pub json: Option<PathBuf>,
 }
 
@@ -226,7 +226,7 @@ impl Bench<'_> {
         }
         let search = self.pay("--find-max --rate 4000")?;
         passed(&search)?;
-        let highest = search.certified_per_second;
+        let highest = search.rate();
         println!("the highest rate of payments is {highest:.0} a second");
         Ok((highest / 4.0).round())
     }
@@ -546,7 +546,7 @@ fn report(
     let bounds = Bounds::of(&bench.victim.genesis).context("the network has no prices")?;
     let peak = |of: fn(&Usage) -> u64| usage.iter().flatten().map(of).max().unwrap_or(0);
     let peaks = [peak(|usage| usage.memory_peak), peak(|usage| usage.disk)];
-    let disk_max = bounds.disk_bytes(RETAIN_BYTES, to_u64(payments.certified_per_second));
+    let disk_max = bounds.disk_bytes(RETAIN_BYTES, to_u64(payments.rate()));
     let limits = [bounds.memory_bytes(), disk_max];
     for ((name, peak), limit) in ["memory", "disk"].into_iter().zip(peaks).zip(limits) {
         println!("{name} of a replica: at most {:.0} MiB (bound {:.0})", mib(peak), mib(limit));

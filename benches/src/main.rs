@@ -25,7 +25,7 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Certified payments a second, and their latencies.
+    /// Final payments a second, and their latencies.
     Tps(Box<Options>),
     /// Join the results of the generators of one run of `tps --part`.
     Merge {
@@ -155,8 +155,14 @@ fn merge(files: &[PathBuf], output: &Output) -> Result<ExitCode> {
 /// Writes the reports. Exit code 1 means that the run is incomplete or has failed a check, and
 /// [`MISSED`] that it is sound but too slow.
 fn publish(outcome: &Outcome, output: &Output) -> Result<ExitCode> {
-    let plots = match &output.html {
-        Some(path) => format!("in {}", path.display()),
+    // The terminal gets the report even if a file cannot be written.
+    let page = output
+        .html
+        .as_ref()
+        .map(|path| (path, report::json::save(path, &report::html::page(outcome))));
+    let plots = match &page {
+        Some((path, Ok(()))) => format!("in {}", path.display()),
+        Some((_, Err(_))) => "not written".to_owned(),
         None => "add --html FILE for plots, or --verbose for all tables".to_owned(),
     };
     // The answer follows the tables, so that it stays on the screen.
@@ -180,10 +186,7 @@ fn publish(outcome: &Outcome, output: &Output) -> Result<ExitCode> {
             .iter()
             .try_for_each(|path| report::json::save(path, &report::json::write(outcome)?))?;
     }
-    output
-        .html
-        .iter()
-        .try_for_each(|path| report::json::save(path, &report::html::page(outcome)))?;
+    page.map_or(Ok(()), |(_, saved)| saved)?;
     Ok(match (sound(outcome), are_met) {
         (false, _) => ExitCode::FAILURE,
         (true, false) => ExitCode::from(MISSED),

@@ -61,7 +61,7 @@ pub struct Options {
     #[arg(long, value_name = "DIR")]
     programs: Option<PathBuf>,
     /// Write the figures of every run to this file.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::report::json::writable)]
     json: Option<PathBuf>,
 }
 

@@ -37,7 +37,7 @@ pub struct Options {
     #[arg(long)]
     pub only_key: bool,
     /// Write the figures to this file.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::report::json::writable)]
     pub json: Option<PathBuf>,
     /// Write the last statement to this file as the witness program takes it.
     #[arg(long, value_name = "FILE")]

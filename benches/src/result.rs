@@ -15,9 +15,12 @@ use serde::{Deserialize, Serialize};
 use smt_hostile::Tally;
 
 use crate::load::part::Part;
+use crate::load::schedule::to_f64;
+use crate::load::wire::Stage;
 
-/// The version of this layout; readers refuse another one.
-pub const FORMAT: u32 = 1;
+/// The version of this layout. Readers refuse a later one. In version 1, the figures that name no
+/// stage are those of `certified`, not of `final`: see [`Outcome::stage`].
+pub const FORMAT: u32 = 2;
 
 /// One run.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -51,11 +54,16 @@ pub struct Outcome {
     /// The measured window, without warm-up and settling.
     pub window_s: f64,
 
-    /// Payments certified in the window, by second: read back from a replica that was not their
-    /// gateway, per shard. With several shards on one machine this is the mean of the shards, never
-    /// their sum.
-    pub certified_per_second: f64,
+    /// The payments a second that were read back as final in the window. With several shards, this
+    /// is their mean, never their sum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub final_per_second: Option<f64>,
     /// The same for every shard.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub final_per_second_by_shard: Vec<f64>,
+    /// The same mean for the payments that were read back as certified.
+    pub certified_per_second: f64,
+    /// That for every shard.
     pub certified_per_second_by_shard: Vec<f64>,
     /// What `--costs` found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -67,12 +75,12 @@ pub struct Outcome {
     /// What `--call` found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls: Option<Calls>,
-    /// CPU of all replicas of the network divided by the payments certified, both in the window.
+    /// CPU of all replicas of the network divided by the final payments, both in the window.
     /// Batches shrink until the cores are full, so this follows the rate. Judge code by [`Costs`]
     /// instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replica_cpu_us_per_payment: Option<f64>,
-    /// CPU of the load generator divided by the payments certified.
+    /// CPU of the load generator divided by the final payments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub generator_cpu_us_per_payment: Option<f64>,
     /// Latencies of the payments intended in the window.
@@ -144,6 +152,31 @@ pub struct Outcome {
     /// What `merge` needs of a run with `--part`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub part: Option<PartRecord>,
+}
+
+impl Outcome {
+    /// The stage at which this run has counted payments.
+    pub fn stage(&self) -> Stage {
+        if self.format == 1 { Stage::Certified } else { Stage::Final }
+    }
+
+    /// The payments a second that have reached that stage, as the mean of the shards.
+    pub fn rate(&self) -> f64 {
+        self.final_per_second.unwrap_or(self.certified_per_second)
+    }
+
+    /// The same in all shards together.
+    pub fn rate_of_all(&self) -> f64 {
+        self.rate() * to_f64(self.certified_per_second_by_shard.len() as u64)
+    }
+
+    /// The time to that stage.
+    pub fn latency(&self) -> Option<Percentiles> {
+        match self.stage() {
+            Stage::Certified => self.latency_ms.certified,
+            _ => self.latency_ms.r#final,
+        }
+    }
 }
 
 /// What has limited a run.
@@ -282,7 +315,7 @@ pub enum Arrivals {
     /// On an absolute schedule, whatever the network does.
     #[default]
     OpenLoop,
-    /// A fixed number in flight: a new one when one is certified. Latencies of a closed loop hide
+    /// A fixed number in flight: a new one when one is final. Latencies of a closed loop hide
     /// waiting, and say so.
     ClosedLoop,
     /// One full batch in flight per shard.
@@ -478,9 +511,9 @@ pub struct Second {
     /// little about the network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub generator_late_s: Option<u64>,
-    /// 99th percentile of `certified` for what was certified in it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub certified_p99_ms: Option<f64>,
+    /// The 99th percentile of the latencies of the payments that became final in it.
+    #[serde(default, skip_serializing_if = "Option::is_none", alias = "certified_p99_ms")]
+    pub p99_ms: Option<f64>,
     /// For each latency, how many payments became final in it after so many milliseconds. Latencies
     /// are rounded up to two digits. The counts of several seconds give the percentiles of any
     /// part of a run.
@@ -520,9 +553,10 @@ pub struct CdfPoint {
 pub struct SweepPoint {
     /// Offered, payments a second per shard.
     pub rate: f64,
-    /// Certified a second per shard.
-    pub certified_per_second: f64,
-    /// Latency of `certified`.
+    /// Final payments a second and shard.
+    #[serde(alias = "certified_per_second")]
+    pub per_second: f64,
+    /// Their median latency.
     pub p50_ms: f64,
     /// 99 %.
     pub p99_ms: f64,
@@ -543,8 +577,9 @@ pub struct Overload {
     pub maximum_per_second: f64,
     /// Offered (first sends and resends that really went out) over that maximum.
     pub factor: f64,
-    /// Certified a second per shard while overloaded.
-    pub certified_per_second: f64,
+    /// Final payments a second and shard while overloaded.
+    #[serde(alias = "certified_per_second")]
+    pub per_second: f64,
     /// Its ratio to the maximum.
     pub ratio: f64,
     /// Retryable refusals.
@@ -560,11 +595,12 @@ pub struct Overload {
 /// The measurement again, beside a hostile peer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Flood {
-    /// Certified a second per shard meanwhile.
-    pub certified_per_second: f64,
+    /// Final payments a second and shard meanwhile.
+    #[serde(alias = "certified_per_second")]
+    pub per_second: f64,
     /// Its ratio to the measurement without.
     pub ratio: f64,
-    /// 99th percentile of `certified` meanwhile.
+    /// The 99th percentile of their latencies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub p99_ms: Option<f64>,
     /// What the peer did.
@@ -574,12 +610,13 @@ pub struct Flood {
 /// The measurement again, beside a prover.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct BesideProver {
-    /// 99th percentile of `certified` without it.
+    /// The 99th percentile of the latencies without it.
     pub p99_without_ms: f64,
     /// And beside it.
     pub p99_ms: f64,
-    /// Certified a second per shard meanwhile.
-    pub certified_per_second: f64,
+    /// Final payments a second and shard meanwhile.
+    #[serde(alias = "certified_per_second")]
+    pub per_second: f64,
     /// Cores that replicas and generator used without it.
     pub cores_without: f64,
     /// Proofs it has made meanwhile.
@@ -591,7 +628,7 @@ pub struct BesideProver {
 pub struct Soak {
     /// Length.
     pub duration_s: f64,
-    /// Latency of `certified`, median of the seconds' p99, first fifth.
+    /// Latency, as the median of the seconds' p99, first fifth.
     pub p99_first_ms: f64,
     /// Last fifth.
     pub p99_last_ms: f64,

@@ -74,18 +74,20 @@ fn generate(rules: Rules, settle: Duration) -> [f64; 2] {
         seed[..4].copy_from_slice(&i.to_le_bytes());
         vec![SecretKey::from_seed(seed)]
     };
-    let mut accounts = Accounts::derive(NetworkId(1), 0, 5_000, plan, key);
-    accounts.sign_ahead(SECONDS * 10_000, u64::MAX, Duration::from_secs(SECONDS));
+    let accounts = Accounts::derive(NetworkId(1), 0, 5_000, plan, key);
     let sockets = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
         .thread_name("sockets")
         .enable_all()
         .build();
     let runtime = sockets.unwrap();
-    let place = |replica| Endpoint { shard: 0, replica, client: client(rpc) };
+    let place = |replica| Endpoint { shard: 0, replica, is_replica: true, client: client(rpc) };
     let (events, received) = mpsc::channel();
     let sockets = runtime.block_on(Sockets::open(&[place(0)], &[place(1)], 2, &events)).unwrap();
-    let ledger = LoadLedger::new(accounts, 1, rules);
+    let mut ledger = LoadLedger::new(accounts, 1, rules);
+    let turns = ledger.turns(RATE);
+    let start = ledger.accounts_mut().sign_ahead(&turns, Duration::from_secs(SECONDS));
+    std::thread::sleep(start.saturating_duration_since(std::time::Instant::now()));
     let mut engine = Engine::new(ledger, sockets, received, Arc::new(AtomicBool::new(false)));
     let step = Step {
         load: Load::Open { rate: RATE, poisson: None },

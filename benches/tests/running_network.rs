@@ -46,8 +46,9 @@ impl Network {
         let key = hex::encode(smt_genesis::load_account(1, ShardAddress::ROOT, 0).seed());
         smt_base::durable::create(&dir.path().join("key"), key.as_bytes()).unwrap();
         let mut command = Command::new(Path::new(BENCH).with_file_name("smt-node"));
+        let shards = if flags.contains("--shards") { "" } else { "--shards 1" };
         let line = format!(
-            "dev --json --shards 1 --prove=false --rpc-port 0 --state state --balance {BALANCE} \
+            "dev --json {shards} --prove=false --rpc-port 0 --state state --balance {BALANCE} \
              {flags}"
         );
         command.args(line.split_whitespace()).envs(settings.iter().copied()).current_dir(&dir);
@@ -183,6 +184,26 @@ fn a_rate_limit_is_named_first_and_an_exempt_generator_meets_none() {
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
+fn one_public_url_is_enough_for_three_shards() {
+    let mut network =
+        Network::start("--shards 3 --replicas 4 --accounts 1 --public-limits", &[REMOTE]);
+    network.urls.truncate(1);
+    let key = smt_genesis::load_accounts(1, 1, 0).remove(0);
+    std::fs::write(network.dir.path().join("key"), hex::encode(key.seed())).unwrap();
+
+    let flags = "--key-file key --accounts 20 --rate 10 --warm-up 0 --duration 3 --give-up 60";
+    let (run, report) = network.tps(flags);
+    assert_eq!((run.counts.offered, run.counts.r#final), (90, 90));
+    assert!(run.counts.cross_shard > 40 && run.latency_ms.certified.is_none());
+    assert!(report.contains("4 seats, prices, 67 % crossing between 3 shards, 60 accounts"));
+    assert!(report.contains("not made: equal roots; passed: accounting, conservation,"));
+    assert_eq!(run.checks.balances.verdict, Verdict::Pass);
+    assert_eq!(run.checks.receipts_checked.verdict, Verdict::Pass);
+    assert_eq!(network.bench("refund --key-file key").0, 0);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
 fn the_load_calls_an_object() {
     let network = Network::start("--accounts 30", &[]);
     let table = smt_api::Client::new(network.urls[0].parse().unwrap())
@@ -214,10 +235,7 @@ fn the_load_calls_an_object() {
 fn timed_an_exempt_generator_reaches_nine_tenths_of_its_local_rate() {
     let rate = |settings: &[(&str, &str)]| {
         let network = Network::start("--accounts 12000", settings);
-        network
-            .tps("--accounts 12000 --closed 4000 --warm-up 2 --duration 6")
-            .0
-            .certified_per_second
+        network.tps("--accounts 12000 --closed 4000 --warm-up 2 --duration 6").0.rate()
     };
     let mut ratios = [(); 3].map(|()| rate(&[REMOTE, EXEMPT]) / rate(&[]));
     ratios.sort_by(f64::total_cmp);

@@ -1,19 +1,45 @@
 //! The load accounts: their keys, what each pays next, and what their balances must be in the end.
 //!
 //! Payment `seq` of an account follows from the run's seed, the account, the seq and the time of
-//! its request id. So only the signature (64 bytes) of a payment signed in advance is kept. Its id
-//! is dated when the payment is expected to be sent, because replicas check recent ids faster.
+//! its request id. So only that time and the signature of a payment signed in advance are kept.
+//!
+//! Replicas check recent ids faster. If ids grew old whenever a run fell behind its plan, the run
+//! would slow down further. So a payment that misses its planned time is signed anew.
 
 use std::collections::HashMap;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use rayon::prelude::*;
 use smt_types::crypto::SecretKey;
 use smt_types::{
     Address, Amount, NetworkId, Payment, RequestId, Seq, ShardAddress, Signature, SignedPayment,
 };
 
+use super::schedule::to_f64;
+
 /// Largest amount of one payment, base units.
 pub const AMOUNT_MAX: u64 = 100;
+
+/// How far from its planned time a payment that was signed in advance may leave, in microseconds.
+const SLACK_US: u64 = 2_500_000;
+
+/// The time that signing in advance will take is estimated from one account in so many.
+const SAMPLED: usize = 20;
+
+/// When an account pays during a step, in microseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Turn {
+    /// The account.
+    pub account: u32,
+    /// The time from the step's start to its first payment.
+    pub first_us: u64,
+    /// The time between two of its payments. It is not 0.
+    pub every_us: u64,
+}
+
+/// The time from which a payment's request id is dated, in microseconds since 1970, and its
+/// signature.
+type Signed = (u64, Signature);
 
 /// Who pays whom.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -54,22 +80,11 @@ pub struct Accounts {
     first_seq: Vec<u64>,
     sent: Vec<u64>,
     received: Vec<u64>,
-    signed: Signed,
+    /// Each account's next payments that are signed in advance, with the nearest last.
+    ahead: Vec<Vec<Signed>>,
     /// The time and the signature of each account's open payment. Sending a payment again must be
     /// cheap, and must give the same bytes.
-    open: HashMap<u32, (u64, Signature)>,
-}
-
-/// Signatures made in advance: `per_account` of each account, from `from` on.
-#[derive(Debug, Default)]
-struct Signed {
-    per_account: usize,
-    from: Vec<u64>,
-    /// The time of each account's first payment, in microseconds since 1970.
-    start_us: u64,
-    /// The time between two payments of one account.
-    gap_us: u64,
-    signatures: Vec<Signature>,
+    open: HashMap<u32, Signed>,
 }
 
 impl Accounts {
@@ -83,9 +98,8 @@ impl Accounts {
         keys: impl Fn(u32) -> Vec<SecretKey> + Sync,
     ) -> Accounts {
         let shards = ShardAddress::all(level).count();
-        let numbers: Vec<u32> = (0..per_shard).collect();
         let mut derived: Vec<_> =
-            in_parallel(&numbers, |i| keys(*i)).into_iter().map(Vec::into_iter).collect();
+            (0..per_shard).into_par_iter().map(|i| keys(i).into_iter()).collect();
         let keys: Vec<SecretKey> = (0..shards)
             .flat_map(|_| derived.iter_mut().filter_map(Iterator::next).collect::<Vec<_>>())
             .collect();
@@ -102,7 +116,7 @@ impl Accounts {
             first_seq: zeros.clone(),
             sent: zeros.clone(),
             received: zeros,
-            signed: Signed::default(),
+            ahead: Vec::new(),
             open: HashMap::new(),
         }
     }
@@ -199,43 +213,50 @@ impl Accounts {
         ))
     }
 
-    /// Signs the next payments of every account, so that `total` payments of the run (bounded by
-    /// `max`), which are sent over `span`, find their signature made. Answers how many were signed.
-    pub fn sign_ahead(&mut self, total: u64, max: u64, span: Duration) -> u64 {
-        let accounts = u64::from(self.len()).max(1);
-        // One more than the mean: accounts are used in turn, but not in step.
-        let wanted = total.div_ceil(accounts).saturating_add(1);
-        let per_account = wanted.min(max.checked_div(accounts).unwrap_or(0));
-        let (from, gap_us) = (self.next_seq.clone(), micros(span).checked_div(wanted).unwrap_or(0));
-        let start_us = now_us();
-        let indices: Vec<u32> = (0..self.len()).collect();
-        let made = in_parallel(&indices, |account| {
-            let first = from.get(index(*account)).copied().unwrap_or_default();
+    /// Signs the payments that `turns` plan for the first `span` of a step. Returns when that step
+    /// should start, which is soon after the signing ends.
+    pub fn sign_ahead(&mut self, turns: &[Turn], span: Duration) -> Instant {
+        let began = Instant::now();
+        self.sign(&Vec::from_iter(turns.iter().copied().step_by(SAMPLED)), now_us(), span);
+        let needed = began.elapsed().mul_f64(1.25 * to_f64(SAMPLED as u64));
+        let (start, start_us) = (Instant::now(), now_us().saturating_add(micros(needed)));
+        let signed = self.sign(turns, start_us, span);
+        self.ahead = vec![Vec::new(); self.keys.len()];
+        for (turn, signed) in turns.iter().zip(signed) {
+            if let Some(ahead) = self.ahead.get_mut(index(turn.account)) {
+                *ahead = signed;
+            }
+        }
+        start.checked_add(needed).unwrap_or(start)
+    }
+
+    /// Signs the payments of each turn, the last first, for a step that starts at `start_us`.
+    fn sign(&self, turns: &[Turn], start_us: u64, span: Duration) -> Vec<Vec<Signed>> {
+        let each = turns.par_iter().map(|&Turn { account, first_us, every_us }| {
             let sign = |round: u64| {
-                let time_us = start_us.saturating_add(gap_us.saturating_mul(round));
-                let (payment, key) =
-                    self.payment(*account, first.saturating_add(round), time_us)?;
-                Some(payment.sign(key).signature)
+                let due_us = first_us.saturating_add(every_us.saturating_mul(round));
+                let time_us = start_us.saturating_add(due_us).saturating_sub(SLACK_US);
+                let seq = self.next_seq(account).saturating_add(round);
+                let (payment, key) = self.payment(account, seq, time_us)?;
+                Some((time_us, payment.sign(key).signature))
             };
-            (0..per_account).filter_map(sign).collect::<Vec<_>>()
+            let rounds = micros(span).saturating_sub(first_us).div_ceil(every_us);
+            let mut signed = Vec::from_iter((0..rounds).rev().filter_map(sign));
+            signed.shrink_to_fit();
+            signed
         });
-        let signatures: Vec<_> = made.into_iter().flatten().collect();
-        let count = u64::try_from(signatures.len()).unwrap_or(u64::MAX);
-        self.signed = Signed {
-            per_account: usize::try_from(per_account).unwrap_or(0),
-            from,
-            start_us,
-            gap_us,
-            signatures,
-        };
-        count
+        each.collect()
     }
 
     /// The account's next payment, signed. `true` if the signature had to be made now.
     pub fn next_payment(&mut self, account: u32) -> Option<(SignedPayment, bool)> {
         let (seq, now_us) = (self.next_seq(account), now_us());
-        // An id from the future would cost the ledger a row of its state, so sign anew instead.
-        let ahead = || self.signed.get(account, seq).filter(|(time_us, _)| *time_us <= now_us);
+        // An id from the future would cost the ledger a row of its state.
+        let on_time = now_us.saturating_sub(2 * SLACK_US)..=now_us;
+        let ahead = || {
+            let next = self.ahead.get(index(account))?.last().copied();
+            next.filter(|(time_us, _)| on_time.contains(time_us))
+        };
         let made = self.open.get(&account).copied().or_else(ahead);
         let time_us = made.map_or(now_us, |(time_us, _)| time_us);
         let (payment, key) = self.payment(account, seq, time_us)?;
@@ -254,6 +275,7 @@ impl Accounts {
         add(&mut self.received, planned.payee, planned.amount);
         add(&mut self.next_seq, account, 1);
         self.open.remove(&account);
+        self.ahead.get_mut(index(account)).map(Vec::pop);
     }
 
     /// How the balance must differ from the one at the start, apart from fees, and the next seq.
@@ -266,17 +288,6 @@ impl Accounts {
     pub fn paid(&self, account: u32) -> u64 {
         let first = self.first_seq.get(index(account)).copied().unwrap_or_default();
         self.next_seq(account).saturating_sub(first)
-    }
-}
-
-impl Signed {
-    /// The time and the signature of a payment.
-    fn get(&self, account: u32, seq: u64) -> Option<(u64, Signature)> {
-        let round = seq.checked_sub(*self.from.get(index(account))?)?;
-        let offset = usize::try_from(round).ok().filter(|offset| *offset < self.per_account)?;
-        let place = index(account).checked_mul(self.per_account)?.checked_add(offset)?;
-        let time_us = self.start_us.saturating_add(self.gap_us.saturating_mul(round));
-        Some((time_us, *self.signatures.get(place)?))
     }
 }
 
@@ -319,22 +330,6 @@ fn below(draw: u16, share: f64) -> bool {
 
 fn part(draw: u64, of: u64) -> u32 {
     u32::try_from(draw.checked_rem(of).unwrap_or(0)).unwrap_or(0)
-}
-
-/// Maps with all cores, in order.
-fn in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let chunk = items.len().div_ceil(threads).max(1);
-    std::thread::scope(|scope| {
-        let parts: Vec<_> = items
-            .chunks(chunk)
-            .map(|part| {
-                let work = &work;
-                scope.spawn(move || part.iter().map(work).collect::<Vec<_>>())
-            })
-            .collect();
-        parts.into_iter().flat_map(|part| part.join().unwrap_or_default()).collect()
-    })
 }
 
 #[cfg(test)]
@@ -381,38 +376,51 @@ pub(crate) mod tests {
         assert!((3_600..4_400).contains(&hot), "{hot} of {all}");
     }
 
-    #[test]
-    fn payments_signed_ahead_and_now_are_the_same_bytes() {
-        let mut accounts = accounts(0, 3, PLAN);
-        let (before, now) = accounts.next_payment(1).unwrap();
-        assert!(now && before.is_signed());
-        assert_eq!(accounts.sign_ahead(6, 1_000, Duration::ZERO), 9);
-        let (after, now) = accounts.next_payment(1).unwrap();
-        assert!(!now);
-        assert_eq!(before, after);
-        for _ in 0..3 {
-            assert!(!accounts.next_payment(1).unwrap().1);
-            accounts.settle(1);
-        }
-        assert!(accounts.next_payment(1).unwrap().1, "only three were signed ahead");
-        assert!(!accounts.next_payment(1).unwrap().1, "no payment is signed twice");
-        assert!(!accounts.next_payment(2).unwrap().1);
-        // The bound on memory wins.
-        assert_eq!(accounts.sign_ahead(1_000, 7, Duration::ZERO), 6);
+    const MINUTE: Duration = Duration::from_secs(60);
+
+    /// Signs what the first account pays in a minute, for a step that has begun `late_s` ago.
+    fn sign_late(accounts: &mut Accounts, every_s: u64, late_s: u64) {
+        let [every_us, late_us] = [every_s, late_s].map(Duration::from_secs).map(micros);
+        let turn = Turn { account: 0, first_us: 0, every_us };
+        accounts.ahead = accounts.sign(&[turn], now_us().saturating_sub(late_us), MINUTE);
     }
 
     #[test]
-    fn ids_have_the_wanted_age_and_are_never_ahead() {
-        let hour = Duration::from_secs(3_600);
-        let mut accounts = accounts(0, 3, Plan { id_age: hour, ..PLAN });
-        accounts.sign_ahead(6, 1_000, hour);
+    fn only_the_payments_that_are_due_are_signed_ahead() {
+        let mut accounts = accounts(0, 3, PLAN);
+        let turn = |account, first_s: u64| Turn {
+            account,
+            first_us: first_s * 1_000_000,
+            every_us: 25_000_000,
+        };
+        accounts.sign_ahead(&[turn(2, 0), turn(0, 10), turn(1, 60)], MINUTE);
+        assert_eq!(Vec::from_iter(accounts.ahead.iter().map(Vec::len)), [2, 0, 3]);
+    }
+
+    #[test]
+    fn a_payment_is_signed_anew_unless_it_leaves_at_its_planned_time() {
+        let mut accounts = accounts(0, 3, PLAN);
+        // The payments are planned for 20 s ago, for now, and for 20 s from now.
+        sign_late(&mut accounts, 20, 20);
+        for is_planned in [false, true, false] {
+            let (signed, is_new) = accounts.next_payment(0).unwrap();
+            assert!(signed.is_signed() && is_new != is_planned);
+            assert_eq!(accounts.next_payment(0), Some((signed, false)), "it is signed once");
+            accounts.settle(0);
+        }
+    }
+
+    #[test]
+    fn ids_have_the_wanted_age_however_late_the_run_is() {
+        let mut accounts = accounts(0, 3, Plan { id_age: 60 * MINUTE, ..PLAN });
         let mut ids = std::collections::BTreeSet::new();
-        for _ in 0..5 {
-            let (signed, _) = accounts.next_payment(1).unwrap();
+        for late_s in [0, 100, 3_000] {
+            sign_late(&mut accounts, 20, late_s);
+            let (signed, _) = accounts.next_payment(0).unwrap();
             let id = signed.payment.request;
             assert!(signed.is_signed() && id.is_version_7() && ids.insert(id));
             assert_eq!(now_us().saturating_sub(id.time_us()) / 60_000_000, 60);
-            accounts.settle(1);
+            accounts.settle(0);
         }
     }
 

@@ -136,7 +136,9 @@ impl Caller {
             }
             async {}
         }));
-        let per_second = to_f64(succeeded) / step.duration.as_secs_f64();
+        let is_cut_short = self.stop.load(Ordering::Relaxed);
+        let end = if is_cut_short { nanos(start.elapsed()).min(window.end) } else { window.end };
+        let per_second = 1e9 * to_f64(succeeded) / to_f64(end.saturating_sub(window.start).max(1));
         (
             Calls {
                 offered_per_second: self.rate,

@@ -26,7 +26,13 @@ pub fn all(target: &Target, ledger: &LoadLedger, initial: &[Held]) -> Checks {
     Checks {
         accounting: accounting(&ledger.counts(), true),
         conservation: verdict(conservation(target)),
-        equal_roots: verdict(equal_roots(target)),
+        equal_roots: match target.width() {
+            0 | 1 => Check {
+                verdict: Verdict::NotMade,
+                text: "this needs two replicas of each shard among the endpoints".into(),
+            },
+            _ => verdict(equal_roots(target)),
+        },
         receipts_checked: receipts(target, ledger),
         balances: balances(target, ledger, initial),
     }
@@ -74,7 +80,7 @@ fn conservation(target: &Target) -> Result<String> {
     }
     let newest = newest.context("no endpoint to ask")?;
     Ok(format!(
-        "genesis money {want} in the newest cut of all {} replicas (epoch {newest})",
+        "genesis money {want} in the newest cut of all {} endpoints (epoch {newest})",
         target.endpoints.len()
     ))
 }

@@ -217,6 +217,7 @@ impl<W: Wire> Engine<W> {
             let wake = now.saturating_add(NAP).min(next_send);
             self.listen(wake.saturating_sub(now), &mut figures);
         }
+        figures.end_by(self.now());
         for (_, mark) in marks {
             watcher.mark(mark);
         }
@@ -267,7 +268,7 @@ impl<W: Wire> Engine<W> {
                 continue;
             }
             is_all &= !self.ledger.has_outgoing(queue);
-            let mut text = CallText::new(outgoing.len());
+            let mut text = CallText::new(outgoing.len(), self.ledger.rules().is_read_back());
             outgoing.iter().for_each(|payment| text.push(&payment.bytes));
             let keys: Vec<Key> = outgoing.iter().map(|payment| payment.key).collect();
             let call = self.next_call;
@@ -448,6 +449,28 @@ mod tests {
         assert_eq!(calls_at(0), [4, 0, 0, 4, 0, 0, 4, 0, 0]);
         assert_eq!(calls_at(1), [0; 9]);
         assert_eq!(calls_at(SECOND), [0, 4, 0, 0, 4, 0, 0, 4, 0]);
+    }
+
+    #[test]
+    fn a_step_that_is_cut_short_reports_the_time_that_it_has_measured() {
+        struct OneSecond;
+        impl Watcher for OneSecond {
+            fn second(&mut self, _: &Second) -> bool {
+                false
+            }
+            fn mark(&mut self, _: Mark) {}
+        }
+        let hour = Duration::from_secs(3_600);
+        let window_s = |warm_up| {
+            let ledger = LoadLedger::new(accounts(0, 3, PLAN), 1, Rules::new(3, None, SECOND, 0));
+            let events = std::sync::mpsc::channel().1;
+            let mut engine = Engine::new(ledger, Vec::<u8>::new(), events, Arc::default());
+            let load = Load::Open { rate: 1.0, poisson: None };
+            let step = Step { load, warm_up, duration: hour, settle: None, drain: false };
+            engine.run(&step, Duration::ZERO, &mut OneSecond).window_s()
+        };
+        assert!((1.0..600.0).contains(&window_s(Duration::ZERO)));
+        assert_eq!(window_s(hour), 0.0);
     }
 
     #[test]

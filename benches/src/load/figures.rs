@@ -159,8 +159,8 @@ pub struct Figures {
     pub cross: ByStage,
     /// Certified in the window, by shard.
     pub certified: Vec<u64>,
-    /// Final in the window.
-    pub finals: u64,
+    /// Final in the window, by shard.
+    pub finals: Vec<u64>,
     /// Actual minus intended first send.
     pub lag: Histogram<u32>,
     /// Arrivals that had to wait for an account to be free.
@@ -196,7 +196,7 @@ impl Figures {
             same: ByStage::default(),
             cross: ByStage::default(),
             certified: vec![0; shards],
-            finals: 0,
+            finals: vec![0; shards],
             lag: histogram(),
             waited: 0,
             signed_live: 0,
@@ -216,6 +216,12 @@ impl Figures {
     /// Whether `at` is in the measured window.
     pub fn in_window(&self, at: u64) -> bool {
         (self.window.0..self.window.1).contains(&at)
+    }
+
+    /// Ends the window at `now` at the latest, so that a step that was cut short reports only the
+    /// time that it has measured.
+    pub fn end_by(&mut self, now: u64) {
+        self.window.1 = now.clamp(self.window.0, self.window.1);
     }
 
     /// A payment was due.
@@ -254,21 +260,23 @@ impl Figures {
             let by_stage = if cross { &mut self.cross } else { &mut self.same };
             record(by_stage.of_mut(stage), latency);
         }
+        let is_counted = self.in_window(at);
+        let count_in = |by_shard: &mut [u64]| {
+            if let Some(count) = by_shard.get_mut(shard).filter(|_| is_counted) {
+                *count = count.saturating_add(1);
+            }
+        };
         match stage {
             Stage::Certified => {
                 self.second.certified = self.second.certified.saturating_add(1);
-                record(&mut self.second_latency, latency);
-                if self.in_window(at)
-                    && let Some(count) = self.certified.get_mut(shard)
-                {
-                    *count = count.saturating_add(1);
-                }
+                count_in(&mut self.certified);
             }
             Stage::Final => {
                 self.second.r#final = self.second.r#final.saturating_add(1);
                 let count = self.second.final_ms.entry(coarse_ms(latency)).or_default();
                 *count = count.saturating_add(1);
-                self.finals = self.finals.saturating_add(u64::from(self.in_window(at)));
+                record(&mut self.second_latency, latency);
+                count_in(&mut self.finals);
                 self.end_pause(shard, at);
             }
             Stage::Snapshotted | Stage::Credited => {}
@@ -313,13 +321,19 @@ impl Figures {
         }
         self.note_delay(self.last_tick, now);
         self.second.in_flight = in_flight;
-        self.second.certified_p99_ms =
+        self.second.p99_ms =
             (!self.second_latency.is_empty()).then(|| quantile_ms(&self.second_latency, 0.99));
         let next = Second { at_s: self.second.at_s.saturating_add(1), ..Second::default() };
         self.seconds.push(std::mem::replace(&mut self.second, next));
         self.second_latency.reset();
         self.second_ends = self.second_ends.saturating_add(SECOND);
         self.seconds.last()
+    }
+
+    /// Drops the latencies of a stage that was only inferred from later ones.
+    pub fn forget_latencies(&mut self, stage: Stage) {
+        self.same.of_mut(stage).reset();
+        self.cross.of_mut(stage).reset();
     }
 
     /// Latencies of all payments together.
@@ -365,8 +379,8 @@ mod tests {
         figures.offered();
         assert!(figures.tick(SECOND - 1, 1).is_none());
         assert_eq!(figures.tick(SECOND, 1).unwrap().at_s, -2);
-        figures.reached(Stage::Certified, SECOND, SECOND + 5 * MS, 0, false);
-        assert!(figures.tick(2 * SECOND, 7).unwrap().certified_p99_ms.is_some());
+        figures.reached(Stage::Final, SECOND, SECOND + 5 * MS, 0, false);
+        assert!(figures.tick(2 * SECOND, 7).unwrap().p99_ms.is_some());
         assert_eq!(figures.tick(3 * SECOND, 9).unwrap().at_s, 0);
         figures.tick(4 * SECOND, 3);
         assert_eq!((figures.backlog_middle, figures.backlog_end), (Some(9), Some(3)));

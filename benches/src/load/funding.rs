@@ -137,7 +137,7 @@ pub fn fund(
         let payee = treasury(key, level, turn)?.public().address();
         target.submit(&[sign(target, key, seq, payee, grant)]).context("paying from the key")?;
     }
-    await_balance(target, &own.public().address(), sum)?;
+    await_balances(target, [(&own.public().address(), sum)])?;
     let mut seqs = till.seq..u64::MAX;
     for (chunk, done) in top_ups.chunks(CHUNK).zip((0..).step_by(CHUNK)) {
         progress.advance("funding accounts", done, short)?;
@@ -149,12 +149,9 @@ pub fn fund(
             .context("funding accounts")?;
     }
     // A shard credits the treasury's payments in their order, so the last one stands for all.
-    for of_shard in top_ups.chunk_by(|a, b| a.0.shard(level) == b.0.shard(level)) {
-        of_shard
-            .last()
-            .map(|(address, _, need)| await_balance(target, address, *need))
-            .transpose()?;
-    }
+    let last =
+        top_ups.chunk_by(|a, b| a.0.shard(level) == b.0.shard(level)).filter_map(<[_]>::last);
+    await_balances(target, last.map(|(address, _, need)| (address, *need)))?;
     held.iter_mut().zip(needs).for_each(|(held, need)| held.balance = held.balance.max(need));
     Ok(held)
 }
@@ -239,8 +236,22 @@ fn with_fees(mut amounts: impl Iterator<Item = u64>, fee: u64) -> Result<u64> {
         .context(TOO_MUCH)
 }
 
-/// Waits for a balance at every replica of the account's shard, because a gateway refuses a payer
-/// that it does not know yet.
+/// Waits until all gateways know these balances, because a gateway refuses a payer that it does not
+/// know yet.
+fn await_balances<'a>(
+    target: &Target,
+    balances: impl IntoIterator<Item = (&'a Address, u64)>,
+) -> Result<()> {
+    balances
+        .into_iter()
+        .try_for_each(|(address, wanted)| await_balance(target, address, wanted))?;
+    // A node may forward a payment to another replica than the one that has answered.
+    if target.width() < 2 {
+        std::thread::sleep(target.epochs(1));
+    }
+    Ok(())
+}
+
 fn await_balance(target: &Target, address: &Address, wanted: u64) -> Result<()> {
     target.of_shard(address.shard(target.genesis.level).index()).try_for_each(|endpoint| {
         eventually("the funds arrive", CREDITED, || {

@@ -7,7 +7,7 @@
 //!
 //! | outcome | when | the account |
 //! | --- | --- | --- |
-//! | final | a reader reports it, or a gateway that gets it again | is free again |
+//! | final | a reader reports it, or a gateway that gets it again or is the only endpoint | is free again |
 //! | rejected | a gateway refuses it for good | is not used again |
 //! | expired | gateways refused it for now, until we gave up | is free again, with the same payment |
 //! | timed out | received or never answered, and not final in time | is free when the payment becomes final |
@@ -27,13 +27,14 @@ use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
 use smt_api::error::ErrorKind;
 
-use super::accounts::Accounts;
+use super::accounts::{Accounts, Turn};
 use super::figures::Figures;
 use super::ids::{IdTable, Prefix};
 use super::pending::{
     CROSS, ENDED, GatewayQueue, IN_DOUBT, Key, Outgoing, Pending, QUEUED, RECEIVED, Rules, Sample,
     TIMED_OUT, UNANSWERED,
 };
+use super::schedule::{to_f64, to_u64};
 use super::wire::{CALL_MAX, Stage, Taken};
 use crate::result::Counts;
 
@@ -92,6 +93,8 @@ impl LoadLedger {
                 queue.free.push_back(account);
             }
         }
+        let last = if rules.is_read_back() { Stage::Credited } else { Stage::Final };
+        let awaited = Stage::ALL.into_iter().filter(|stage| *stage <= last);
         LoadLedger {
             rules,
             accounts,
@@ -106,7 +109,7 @@ impl LoadLedger {
             counts: Counts::default(),
             open: 0,
             tails: 0,
-            awaited: Stage::ALL.iter().fold(0, |bits, stage| bits | stage.bit()),
+            awaited: awaited.fold(0, |bits, stage| bits | stage.bit()),
             step: 0,
             samples: VecDeque::new(),
             finals_since_sample: 0,
@@ -131,6 +134,18 @@ impl LoadLedger {
     /// The accounts, to sign ahead.
     pub fn accounts_mut(&mut self) -> &mut Accounts {
         &mut self.accounts
+    }
+
+    /// Returns when each free account will pay, if each shard is offered `rate` payments a second.
+    pub fn turns(&self, rate: f64) -> Vec<Turn> {
+        let gap_us = 1e6 * to_f64(self.rules.gateways.len() as u64) / rate;
+        let us = move |payments: usize| to_u64(gap_us * to_f64(payments as u64));
+        let turns = self.queues.iter().flat_map(|queue| {
+            let every_us = us(queue.free.len()).max(1);
+            let turn = move |(at, &account)| Turn { account, first_us: us(at), every_us };
+            queue.free.iter().enumerate().map(turn)
+        });
+        turns.collect()
     }
 
     /// The counts so far; open payments count as in flight.
@@ -289,11 +304,14 @@ impl LoadLedger {
 
     /// A gateway answered for one payment.
     pub fn answered(&mut self, key: Key, taken: Taken, now: u64, figures: &mut Figures) {
+        let is_read_back = self.rules.is_read_back();
         let Some(pending) = self.pending(key) else { return };
         pending.flags &= !UNANSWERED;
         let is_repeated = pending.has(IN_DOUBT);
         match taken {
-            Ok(Some(stage)) if is_repeated => self.advance(key, stage, now, figures),
+            Ok(Some(stage)) if is_repeated || !is_read_back => {
+                self.advance(key, stage, now, figures)
+            }
             Ok(_) if pending.has(RECEIVED) => {}
             Ok(_) => {
                 pending.flags |= RECEIVED;

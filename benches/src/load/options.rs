@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use clap::{Args, ValueEnum};
+use clap::{ArgAction, Args, ValueEnum};
 use serde::Serialize;
 use smt_genesis::Shape;
 
@@ -14,15 +14,16 @@ use super::schedule::{to_f64, to_u64};
 use crate::network::access::Access;
 use crate::network::namespaces::Links;
 use crate::network::processes::Layout;
+use crate::report::json::writable;
 use crate::report::require::Requirement;
 
-/// Certified, read-back payments a second and their latencies, through JSON-RPC.
+/// Final payments a second and their latencies, through JSON-RPC.
 ///
-/// Starts a network, by default one process per replica on loopback, or uses a running one
-/// (--network, --endpoints). Pays from funded accounts, counts what another replica than the
-/// gateway reports, and checks money, roots, receipts and balances at the end.
+/// Starts a network with prices, by default four replica processes on loopback, or uses a running
+/// one (--network, --endpoints). Pays random accounts of all shards, counts what another replica
+/// than the gateway reports, and checks money, roots, receipts and balances at the end.
 ///
-/// --capacity finds what a shard can carry. --rate, --closed, --sweep and --find-max offer a load
+/// --capacity finds what a shard can sustain. --rate, --closed, --sweep and --find-max offer a load
 /// of your choice.
 ///
 /// Exit code 1 if the run was cut short or a check failed, and 99 if a threshold of --require was
@@ -41,17 +42,18 @@ pub struct Options {
     #[arg(long, value_name = "R", conflicts_with_all = ["closed", "sweep"])]
     pub rate: Option<f64>,
     /// Closed loop: always so many payments in flight per shard. Its latencies hide what waits
-    /// outside [default with --capacity: 4000]
+    /// outside. On a network of its own, it has a million accounts and lasts five minutes, after two
+    /// million payments [default with --capacity: 4000]
     #[arg(long, value_name = "N", conflicts_with = "find_max")]
     pub closed: Option<u64>,
     /// Open loop at several rates, one after another: the load–latency curve.
     #[arg(long, value_name = "R,R,…", value_delimiter = ',', conflicts_with_all = ["closed", "find_max"])]
     pub sweep: Vec<f64>,
-    /// Find the highest rate with certified p99 under --p99-bound and no growing backlog, then
+    /// Find the highest rate with a p99 under --p99-bound and no growing backlog, then
     /// measure there. Starts from --rate. That rate is below the capacity, often by far.
     #[arg(long)]
     pub find_max: bool,
-    /// Bound on the 99th percentile of `certified` for --find-max, milliseconds.
+    /// Bound on the 99th percentile of the time to `final` for --find-max, milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 200.0)]
     pub p99_bound: f64,
     /// After the measurement offer this many times its rate, then look how the network recovers.
@@ -69,13 +71,13 @@ pub struct Options {
     /// --duration says otherwise.
     #[arg(long)]
     pub soak: bool,
-    /// Measured seconds [default: 30; 10 with --short; 600 with --soak]
+    /// Measured seconds [default: 30; 10 with --short; 600 with --soak; see --closed]
     #[arg(long, value_name = "S")]
     pub duration: Option<f64>,
-    /// Seconds before, not measured [default: 5; 2 with --short; 180 with --soak]
+    /// Seconds before, not measured [default: 5; 2 with --short; 180 with --soak; see --closed]
     #[arg(long, value_name = "S")]
     pub warm_up: Option<f64>,
-    /// Everything shorter, under 90 s in all.
+    /// Measure a burst: few accounts, and steps of at most ten seconds.
     #[arg(long)]
     pub short: bool,
 
@@ -83,13 +85,13 @@ pub struct Options {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub shards: u16,
     /// Replicas per shard: 3, 4, 9 or 27.
-    #[arg(long, value_name = "N", default_value_t = 3)]
+    #[arg(long, value_name = "N", default_value_t = 4)]
     pub replicas: u8,
     /// Length of an epoch, milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 1_000)]
     pub epoch_ms: u32,
     /// Funded accounts per shard. Each has one payment in flight, so rate × time to final is the
-    /// least [default: 50000; 20000 with --short]
+    /// least [default: 50000; 20000 with --short; see --closed]
     #[arg(long, value_name = "N")]
     pub accounts: Option<u32>,
     /// Base units of each account at genesis.
@@ -99,9 +101,9 @@ pub struct Options {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
 
-    /// Share of payments to another shard, 0 to 1.
-    #[arg(long, value_name = "SHARE", default_value_t = 0.0)]
-    pub cross_share: f64,
+    /// Share of payments to another shard, 0 to 1 [default: that of random payees]
+    #[arg(long, value_name = "SHARE")]
+    pub cross_share: Option<f64>,
     /// Share of payments whose payee is a hot account, 0 to 1.
     #[arg(long, value_name = "SHARE", default_value_t = 0.0)]
     pub hot_share: f64,
@@ -122,10 +124,10 @@ pub struct Options {
     /// Calls a second.
     #[arg(long, value_name = "R", default_value_t = 100.0, requires = "call")]
     pub call_rate: f64,
-    /// Sign while the clock runs, instead of before.
+    /// Sign while the clock runs, instead of before. Closed loops and runs with --part always do.
     #[arg(long)]
     pub live_signed: bool,
-    /// Most signatures made in advance for one step, 64 bytes each; payments beyond are signed
+    /// Most signatures made in advance for one step, 72 bytes each; payments beyond are signed
     /// live.
     #[arg(long, value_name = "N", default_value_t = 8_000_000)]
     pub pre_signed_max: u64,
@@ -172,7 +174,8 @@ pub struct Options {
     #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "benches/shaper")]
     pub shaper: PathBuf,
     /// Give the network the limits and prices of a public one.
-    #[arg(long, conflicts_with = "running")]
+    #[arg(long, conflicts_with = "running", action = ArgAction::Set, default_value_t = true)]
+    #[arg(num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     pub public_limits: bool,
     /// The `smt-node` program to measure [default: beside this one]
     #[arg(long, value_name = "FILE")]
@@ -218,13 +221,13 @@ pub struct Output {
     pub bounds: bool,
     /// Write what was found to this file. With `-`, it is one line of standard output, and the
     /// report goes to standard error.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = writable)]
     pub json: Option<PathBuf>,
     /// Write a report with plots to this file.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = writable)]
     pub html: Option<PathBuf>,
     /// Exit with code 99 unless these thresholds hold, such as 'rate>=5000,p99<=200'. Figures: rate
-    /// (per shard), p50 and p99 (ms to certified), failed (payments and calls), call_rate,
+    /// (per shard), p50 and p99 (ms to final), failed (payments and calls), call_rate,
     /// call_p99.
     #[arg(long, value_name = "THRESHOLD,…", value_delimiter = ',')]
     pub require: Vec<Requirement>,
@@ -247,6 +250,12 @@ impl Options {
     /// Most accounts per shard.
     pub const ACCOUNTS_MAX: u32 = 1_000_000;
 
+    /// The shortest measurement that counts as sustained. Shorter ones miss the store's compactions.
+    pub const SUSTAINED: Duration = Duration::from_secs(300);
+
+    /// The payments before a sustained measurement, so that the stores are no longer small.
+    const PAYMENTS_BEFORE: u64 = 2_000_000;
+
     /// Refuses what makes no sense.
     ///
     /// # Errors
@@ -257,7 +266,7 @@ impl Options {
         for (flags, values, least, most) in [
             ("--rate, --sweep, --call-rate and --flood", rates.as_slice(), 0.001, 1e7),
             ("--closed", self.closed.map(to_f64).as_slice(), 1.0, 1e6),
-            ("--cross-share and --hot-share", &[self.cross_share, self.hot_share], 0.0, 1.0),
+            ("--cross-share and --hot-share", &[self.cross_share(), self.hot_share], 0.0, 1.0),
             ("--delay-ms and --jitter-ms", &[self.delay_ms, self.jitter_ms], 0.0, 60_000.0),
             ("--loss", &[self.loss], 0.0, 0.99),
             (
@@ -276,7 +285,7 @@ impl Options {
             );
         }
         ensure!(
-            self.cross_share <= 0.0 || self.access.is_running() || self.shards > 1,
+            self.cross_share() <= 0.0 || self.access.is_running() || self.shards > 1,
             "--cross-share needs --shards 3"
         );
         ensure!(
@@ -324,9 +333,33 @@ impl Options {
         let otherwise = match (self.soak, self.short) {
             (true, _) => 600.0,
             (_, true) => 10.0,
+            _ if self.is_full_size() => Options::SUSTAINED.as_secs_f64(),
             _ => 30.0,
         };
         seconds(self.duration.unwrap_or(otherwise))
+    }
+
+    /// Measured time of the longer steps with which --capacity begins.
+    pub fn long_step(&self) -> Duration {
+        let is_bounded = self.capacity && self.is_full_size();
+        let longest = if is_bounded { Duration::from_secs(30) } else { Duration::MAX };
+        self.duration().min(longest)
+    }
+
+    /// Whether the run seeks the highest rate of a network of its own, and not that of a burst.
+    fn is_full_size(&self) -> bool {
+        (self.capacity || self.closed.is_some()) && !self.short && !self.access.is_running()
+    }
+
+    /// How many payments have to be final before the measurement begins.
+    pub fn payments_before(&self) -> u64 {
+        let is_sustained = self.is_full_size() && self.duration() >= Options::SUSTAINED;
+        if is_sustained && self.warm_up.is_none() { Options::PAYMENTS_BEFORE } else { 0 }
+    }
+
+    /// The share of payments that go to another shard.
+    pub fn cross_share(&self) -> f64 {
+        self.cross_share.unwrap_or(1.0 - 1.0 / f64::from(self.shards.max(1)))
     }
 
     /// Time before it.
@@ -348,7 +381,13 @@ impl Options {
 
     /// Accounts per shard.
     pub fn accounts(&self) -> u32 {
-        self.accounts.unwrap_or(if self.short { 20_000 } else { 50_000 })
+        self.accounts.unwrap_or(match self.short {
+            true => 20_000,
+            false if self.is_full_size() => {
+                Options::ACCOUNTS_MAX.div_ceil(self.shards.max(1).into())
+            }
+            false => 50_000,
+        })
     }
 
     /// Those of this generator.
@@ -415,6 +454,7 @@ impl Options {
         all.insert("duration".into(), self.duration().as_secs_f64().to_string());
         all.insert("warm_up".into(), self.warm_up().as_secs_f64().to_string());
         all.insert("accounts".into(), self.accounts().to_string());
+        all.insert("cross_share".into(), format!("{:?}", self.cross_share()));
         all.insert("every_receipt".into(), self.every_receipt().to_string());
         all
     }
@@ -469,6 +509,36 @@ mod tests {
     }
 
     #[test]
+    fn a_network_of_its_own_is_one_that_people_run() {
+        let own = parse("--shards 3").unwrap();
+        assert!(own.replicas == 4 && own.shape().public_limits);
+        assert!((own.cross_share() - 2.0 / 3.0).abs() < 1e-9);
+        assert_eq!(parse("").unwrap().cross_share(), 0.0);
+        assert_eq!(parse("--shards 3 --cross-share 0").unwrap().cross_share(), 0.0);
+        assert!(parse("--public-limits --rate 5").unwrap().public_limits);
+        assert!(!parse("--public-limits=false").unwrap().public_limits);
+    }
+
+    #[test]
+    fn its_capacity_is_sustained_with_a_million_accounts() {
+        for (line, accounts, payments_before, seconds) in [
+            ("--capacity", 1_000_000, 2_000_000, 300),
+            ("--closed 4000 --shards 3", 333_334, 2_000_000, 300),
+            ("--closed 4000 --duration 600", 1_000_000, 2_000_000, 600),
+            ("--closed 4000 --duration 20", 1_000_000, 0, 20),
+            ("--closed 4000 --warm-up 9", 1_000_000, 0, 300),
+            ("--capacity --short", 20_000, 0, 10),
+            ("--rate 100", 50_000, 0, 30),
+            ("--capacity --network aurora", 50_000, 0, 30),
+        ] {
+            let it = parse(line).unwrap();
+            let found = (it.accounts(), it.payments_before(), it.duration().as_secs());
+            assert_eq!(found, (accounts, payments_before, seconds), "{line}");
+        }
+        assert_eq!(parse("--capacity").unwrap().long_step().as_secs(), 30);
+    }
+
+    #[test]
     fn nonsense_is_refused() {
         for line in [
             "--rate 0",
@@ -499,6 +569,8 @@ mod tests {
             "--network aurora --call object",
             "--endpoints ftp://host",
             "--require p99",
+            "--json /no/such/folder/run.json",
+            "--html /",
             "--flood 0",
             "--flood 5 --layout one-process",
         ] {

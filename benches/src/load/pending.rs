@@ -10,7 +10,8 @@ use super::wire::Stage;
 pub struct Rules {
     /// Replicas that receive payments, the same in each shard.
     pub gateways: Vec<u8>,
-    /// Replicas whose reports count: no payment is read back from its gateway.
+    /// Replicas whose reports count: no payment is read back from its gateway. Without any, the
+    /// gateway's answer counts.
     pub readers: Vec<u8>,
     /// Whether the first report of any reader counts, instead of one reader's for each gateway.
     any_reader: bool,
@@ -29,6 +30,7 @@ impl Rules {
     pub fn new(replicas: u8, gateway: Option<u8>, give_up: u64, receipt_every: u64) -> Rules {
         let gateways: Vec<u8> = gateway.map_or_else(|| (0..replicas).collect(), |only| vec![only]);
         let readers = match gateway {
+            _ if replicas < 2 => Vec::new(),
             Some(only) => vec![only.saturating_add(1).checked_rem(replicas).unwrap_or(0)],
             None => (0..replicas.min(2)).collect(),
         };
@@ -45,7 +47,13 @@ impl Rules {
     /// Reads from all `replicas`, so that no report is missed while one of them is away.
     #[must_use]
     pub fn with_all_readers(self, replicas: u8) -> Rules {
-        Rules { readers: (0..replicas).collect(), any_reader: true, ..self }
+        let readers = (0..replicas).filter(|_| self.is_read_back()).collect();
+        Rules { readers, any_reader: true, ..self }
+    }
+
+    /// Whether another replica than its gateway reports on each payment.
+    pub fn is_read_back(&self) -> bool {
+        !self.readers.is_empty()
     }
 
     /// Whether the reports of `reader` count for payments of `gateway`.

@@ -76,7 +76,7 @@ impl Progress {
 
     /// A second of load is over.
     pub fn second(&self, second: &Second) {
-        let p99 = second.certified_p99_ms.map_or(String::new(), |ms| format!(", p99 {ms:.0} ms"));
+        let p99 = second.p99_ms.map_or(String::new(), |ms| format!(", p99 {ms:.0} ms"));
         let refused = if second.refused > 0 {
             format!(", refused {}", second.refused)
         } else {
@@ -86,8 +86,8 @@ impl Progress {
             .generator_late_s
             .map_or(String::new(), |s| format!("; the generator itself is {s} s late"));
         let line = format!(
-            "{} s: offered {}/s, certified {}/s{p99}, in flight {}{refused}{late}",
-            second.at_s, second.offered, second.certified, second.in_flight
+            "{} s: offered {}/s, final {}/s{p99}, in flight {}{refused}{late}",
+            second.at_s, second.offered, second.r#final, second.in_flight
         );
         match &self.bar {
             Some(bar) => bar.set_message(format!("{} · {line}", self.step)),

@@ -9,6 +9,7 @@ use super::meter::Used;
 use super::options::Options;
 use super::schedule::to_f64;
 use super::session::Measured;
+use super::wire::Stage;
 use crate::report::limit;
 use crate::result::{
     Arrivals, BesideProver, Calibration, Checks, Costs, FORMAT, Flood, Generator, Latencies,
@@ -59,7 +60,8 @@ pub struct Report {
 impl Report {
     /// The outcome.
     pub fn outcome(self, options: &Options, ledger: &LoadLedger, checks: Checks) -> Outcome {
-        let not_shown = self.not_shown(options);
+        let is_read_back = ledger.rules().is_read_back();
+        let not_shown = self.not_shown(options, is_read_back);
         let mut outcome = Outcome {
             format: FORMAT,
             complete: self.stopped.is_none(),
@@ -94,7 +96,10 @@ impl Report {
         set("rate_measured", self.rate.map(|rate| format!("{rate:.1}")));
         set("packets", self.packets);
         set("subscription_gaps", (!self.gaps.is_empty()).then(|| self.gaps.join("; ")));
-        if let Some(measured) = self.measured {
+        if let Some(mut measured) = self.measured {
+            if !is_read_back {
+                measured.figures.forget_latencies(Stage::Certified);
+            }
             outcome.part = options.part.map(|part| PartRecord {
                 part,
                 accounts: self.accounts,
@@ -121,7 +126,7 @@ impl Report {
         outcome
     }
 
-    fn not_shown(&self, options: &Options) -> String {
+    fn not_shown(&self, options: &Options, is_read_back: bool) -> String {
         let mut parts = Vec::new();
         match self.mode {
             Mode::Namespaces => parts.push(
@@ -137,6 +142,13 @@ impl Report {
                     .to_owned(),
             ),
         }
+        if !is_read_back {
+            parts.push(
+                "the times to other stages than `final`, or what other replicas know (the gateways' \
+                 answers were counted)"
+                    .into(),
+            );
+        }
         if options.replicas < 9 {
             parts.push(format!("larger committees than {}", options.replicas));
         }
@@ -147,7 +159,7 @@ impl Report {
                     .into(),
             );
         }
-        if options.cross_share <= 0.0 {
+        if options.cross_share() <= 0.0 {
             parts.push("payments between shards".into());
         }
         if arrivals(options) != Arrivals::OpenLoop {
@@ -184,11 +196,14 @@ pub fn enter_latencies(outcome: &mut Outcome, figures: &Figures) {
 
 fn fill(outcome: &mut Outcome, options: &Options, measured: Measured) {
     let window_s = measured.figures.window_s();
-    let certified = measured.certified();
+    let finals = measured.finals();
+    let per_second = |counts: &[u64]| Vec::from_iter(counts.iter().map(|n| to_f64(*n) / window_s));
     outcome.window_s = window_s;
-    outcome.certified_per_second = measured.certified_per_second();
-    outcome.certified_per_second_by_shard =
-        measured.figures.certified.iter().map(|count| to_f64(*count) / window_s).collect();
+    outcome.final_per_second = Some(measured.per_second());
+    outcome.final_per_second_by_shard = per_second(&measured.figures.finals);
+    let certified = per_second(&measured.figures.certified);
+    outcome.certified_per_second = certified.iter().sum::<f64>() / f64::from(options.shards);
+    outcome.certified_per_second_by_shard = certified;
     enter_latencies(outcome, &measured.figures);
     outcome.pause_ms_max = Some(measured.figures.pause_ms_max());
     let (limited, reason) = measured.generator();
@@ -212,21 +227,21 @@ fn fill(outcome: &mut Outcome, options: &Options, measured: Measured) {
     outcome.seconds = measured.figures.seconds;
     outcome.calls = measured.calls.map(|(calls, _)| calls);
     if let Some(used) = measured.used {
-        used_in(outcome, used, certified, options);
+        used_in(outcome, used, finals, options);
     }
 }
 
 /// What was used, per payment.
-fn used_in(outcome: &mut Outcome, used: Used, certified: u64, options: &Options) {
-    outcome.replica_cpu_us_per_payment = used.replica_cpu_us(certified);
-    outcome.generator_cpu_us_per_payment = used.generator_cpu_us(certified);
+fn used_in(outcome: &mut Outcome, used: Used, finals: u64, options: &Options) {
+    outcome.replica_cpu_us_per_payment = used.replica_cpu_us(finals);
+    outcome.generator_cpu_us_per_payment = used.generator_cpu_us(finals);
     // Each payment is written by the replicas of one shard. Their counters also cover the payments
     // of other generators.
-    let is_all = certified > 0
+    let is_all = finals > 0
         && options.part().of == 1
         && used.replicas_read == u32::from(options.shards).saturating_mul(options.replicas.into());
     let per_payment =
-        |sum: u64| is_all.then(|| to_f64(sum) / f64::from(options.replicas) / to_f64(certified));
+        |sum: u64| is_all.then(|| to_f64(sum) / f64::from(options.replicas) / to_f64(finals));
     outcome.fsyncs_per_payment = used.syncs.and_then(per_payment);
     outcome.bytes_written_per_payment = used.bytes_written.and_then(per_payment);
     outcome.holds = used.holds;

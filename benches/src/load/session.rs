@@ -2,9 +2,9 @@
 //! still runs.
 
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use hdrhistogram::Histogram;
 
 use super::calls::Caller;
@@ -15,7 +15,7 @@ use super::meter::{Meter, Used};
 use super::options::Options;
 use super::parts::Peers;
 use super::progress::Progress;
-use super::schedule::{to_f64, to_u64};
+use super::schedule::to_f64;
 use super::sockets::{Pressure, Sockets};
 use super::steps::{Observed, judge};
 use super::wire::Stage;
@@ -45,20 +45,20 @@ pub struct Measured {
 }
 
 impl Measured {
-    /// Certified in the window, all shards.
-    pub fn certified(&self) -> u64 {
-        self.figures.certified.iter().fold(0, |sum, count| sum.saturating_add(*count))
+    /// The payments that became final in the window, in all shards.
+    pub fn finals(&self) -> u64 {
+        self.figures.finals.iter().fold(0, |sum, count| sum.saturating_add(*count))
     }
 
-    /// 99th percentile of `certified`, milliseconds; none if nothing was.
-    pub fn certified_p99_ms(&self) -> Option<f64> {
-        self.figures.all().latencies().certified.map(|latency| latency.p99)
+    /// The 99th percentile of their latencies in milliseconds, if there are any.
+    pub fn p99_ms(&self) -> Option<f64> {
+        self.figures.all().latencies().r#final.map(|latency| latency.p99)
     }
 
-    /// Certified a second, the mean of the shards.
-    pub fn certified_per_second(&self) -> f64 {
-        let shards = u64::try_from(self.figures.certified.len()).unwrap_or(1).max(1);
-        to_f64(self.certified()) / self.figures.window_s() / to_f64(shards)
+    /// Final payments a second, as the mean of the shards.
+    pub fn per_second(&self) -> f64 {
+        let shards = u64::try_from(self.figures.finals.len()).unwrap_or(1).max(1);
+        to_f64(self.finals()) / self.figures.window_s() / to_f64(shards)
     }
 
     /// Whether the generator was the limit, and why, or how far it was from it.
@@ -116,8 +116,6 @@ pub struct Session<'a> {
     eyes: Eyes<'a>,
     options: &'a Options,
     shards: f64,
-    /// The highest rate so far.
-    best: f64,
 }
 
 /// Observes a step.
@@ -160,7 +158,7 @@ impl<'a> Session<'a> {
             .map_or(1.0, |last| f64::from(last) + 1.0);
         let pressure = engine.wire().pressure();
         let eyes = Eyes { meter, progress, processes, failure: None };
-        Session { peers: None, caller: None, engine, pressure, eyes, options, shards, best: 0.0 }
+        Session { peers: None, caller: None, engine, pressure, eyes, options, shards }
     }
 
     /// Number of shards.
@@ -171,25 +169,24 @@ impl<'a> Session<'a> {
     /// Runs one step.
     ///
     /// # Errors
-    /// A replica has ended, or another generator has not come.
+    /// A replica has ended, another generator has not come, or the run was interrupted before the
+    /// step has measured anything.
     pub fn run(&mut self, step: &Step, name: &str) -> Result<Measured> {
         let span = step.warm_up.saturating_add(step.duration);
-        // What a closed loop will reach is not known. A guess is enough, because the rest is signed
-        // live.
-        let (guess, pulse) = match step.load {
-            Load::Open { rate, .. } => (rate, self.options.pulse(Some(rate * self.shards))),
-            Load::Closed { in_flight } => (
-                (to_f64(in_flight) * 20.0).min(30_000.0).max(2.0 * self.best),
-                self.options.pulse(None),
-            ),
-            Load::Batches { size } => {
-                ((to_f64(size) * 500.0).min(30_000.0 / self.shards), Duration::ZERO)
-            }
+        ensure!(!self.stopped(), "interrupted");
+        let pulse = match step.load {
+            Load::Open { rate, .. } => self.options.pulse(Some(rate * self.shards)),
+            Load::Closed { .. } => self.options.pulse(None),
+            Load::Batches { .. } => Duration::ZERO,
         };
-        let total = to_u64(guess * self.shards * span.as_secs_f64());
-        if !self.options.live_signed {
-            self.eyes.progress.begin(&format!("{name} (signing up to {total} payments first)"));
-            self.engine.ledger.accounts_mut().sign_ahead(total, self.options.pre_signed_max, span);
+        // Request ids are dated, so payments can be signed in advance only if their times are
+        // known. They are not in a closed loop, or while other generators may keep us waiting.
+        if let Load::Open { rate, .. } = step.load
+            && !self.options.live_signed
+            && self.peers.is_none()
+        {
+            self.eyes.progress.begin(&format!("{name} (signing payments first)"));
+            self.sign_ahead(rate, span);
         }
         if let Some(peers) = &self.peers {
             peers.meet(self.engine.ledger.accounts_mut(), &mut self.eyes.progress)?;
@@ -206,6 +203,7 @@ impl<'a> Session<'a> {
         if let Some(failure) = &self.eyes.failure {
             bail!("{failure}");
         }
+        ensure!(figures.window_s() > 0.0, "interrupted");
         let used = self.eyes.meter.used();
         let origin = self.engine.instant(figures.window.0);
         let began =
@@ -214,9 +212,16 @@ impl<'a> Session<'a> {
         let waited = self.pressure.worst().saturating_sub(waited).as_secs_f64();
         let socket_wait = waited / span.as_secs_f64().max(1e-9);
         let counts = (before, self.engine.ledger.counts());
-        let measured = Measured { figures, used, counts, socket_wait, began, calls };
-        self.best = self.best.max(measured.certified_per_second());
-        Ok(measured)
+        Ok(Measured { figures, used, counts, socket_wait, began, calls })
+    }
+
+    /// Signs the payments of an open loop, and waits until their first is due.
+    fn sign_ahead(&mut self, rate: f64, span: Duration) {
+        let affordable_s = to_f64(self.options.pre_signed_max) / (rate * self.shards);
+        let span = Duration::try_from_secs_f64(affordable_s).map_or(span, |most| most.min(span));
+        let turns = self.engine.ledger.turns(rate);
+        let start = self.engine.ledger.accounts_mut().sign_ahead(&turns, span);
+        std::thread::sleep(start.saturating_duration_since(Instant::now()));
     }
 
     /// A step as a point of the load–latency curve.
@@ -228,8 +233,8 @@ impl<'a> Session<'a> {
         };
         let observed = Observed {
             rate,
-            certified_per_second: measured.certified_per_second(),
-            p99_ms: quantile_ms(all.of(Stage::Certified), 0.99),
+            per_second: measured.per_second(),
+            p99_ms: quantile_ms(all.of(Stage::Final), 0.99),
             backlog_middle: measured.figures.backlog_middle.unwrap_or(0),
             backlog_end: measured.figures.backlog_end.unwrap_or(0),
             lost: lost(after).saturating_sub(lost(before)),
@@ -238,8 +243,8 @@ impl<'a> Session<'a> {
         let growth = i64::try_from(observed.backlog_end).unwrap_or(i64::MAX);
         SweepPoint {
             rate,
-            certified_per_second: observed.certified_per_second,
-            p50_ms: quantile_ms(all.of(Stage::Certified), 0.5),
+            per_second: observed.per_second,
+            p50_ms: quantile_ms(all.of(Stage::Final), 0.5),
             p99_ms: observed.p99_ms,
             backlog_growth: growth
                 .saturating_sub(i64::try_from(observed.backlog_middle).unwrap_or(0)),
@@ -251,12 +256,12 @@ impl<'a> Session<'a> {
 
     /// Says how a step went.
     pub fn tell(&self, point: &SweepPoint) {
-        let SweepPoint { rate, certified_per_second, p50_ms, p99_ms, reason, .. } = point;
+        let SweepPoint { rate, per_second, p50_ms, p99_ms, reason, .. } = point;
         let verdict = if point.held { "held" } else { "missed" };
         let why = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
         let limited = if point.generator_limited { "; the generator was the limit" } else { "" };
         self.eyes.progress.say(&format!(
-            "  {rate:.0}/s: certified {certified_per_second:.0}/s, p50 {p50_ms:.1} ms, p99 \
+            "  {rate:.0}/s: final {per_second:.0}/s, p50 {p50_ms:.1} ms, p99 \
              {p99_ms:.1} ms: {verdict}{why}{limited}"
         ));
     }
@@ -264,6 +269,11 @@ impl<'a> Session<'a> {
     /// Sets how long payments are tried from now on.
     pub fn set_give_up(&mut self, give_up: Duration) {
         self.engine.ledger.set_give_up(nanos(give_up));
+    }
+
+    /// The payments that have become final so far.
+    pub fn finals(&self) -> u64 {
+        self.engine.ledger.counts().r#final
     }
 
     /// Refusals so far, of all kinds.

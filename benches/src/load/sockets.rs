@@ -4,7 +4,7 @@
 //! are sent again with the same bytes. Queues are bounded: [`Wire::send`] refuses a call if the
 //! gateway is too slow.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
@@ -91,6 +91,7 @@ impl Sockets {
             };
             done.await.map_err(|error| failed(error.to_string()))?.map_err(failed)?;
         }
+        let mut by_url = BTreeMap::new();
         let gateways = gateways
             .iter()
             .map(|endpoint| {
@@ -104,7 +105,11 @@ impl Sockets {
                     ));
                     sender
                 };
-                let connections = (0..connections.max(1)).map(open).collect();
+                // Shards share the connections to one URL, because a client may open only so many.
+                let shared = by_url.entry(endpoint.client.endpoint().expose_secret());
+                let connections =
+                    shared.or_insert_with(|| (0..connections.max(1)).map(open).collect());
+                let connections = Vec::clone(connections);
                 Gateway { shard: endpoint.shard, replica: endpoint.replica, connections, turn: 0 }
             })
             .collect();

@@ -16,9 +16,9 @@ const STEPS_MAX: usize = 24;
 pub struct Observed {
     /// Offered, payments a second and shard.
     pub rate: f64,
-    /// Certified.
-    pub certified_per_second: f64,
-    /// 99th percentile of `certified`.
+    /// Final.
+    pub per_second: f64,
+    /// The 99th percentile of their latencies.
     pub p99_ms: f64,
     /// In flight in the middle of the window, all shards.
     pub backlog_middle: u64,
@@ -37,8 +37,8 @@ pub fn judge(seen: &Observed, p99_bound_ms: f64) -> (bool, String) {
         format!("{} payments were rejected or given up", seen.lost)
     } else if seen.p99_ms > p99_bound_ms {
         format!("p99 {:.0} ms is over {p99_bound_ms:.0} ms", seen.p99_ms)
-    } else if seen.certified_per_second < 0.97 * seen.rate {
-        format!("{:.0}/s certified of {:.0}/s offered", seen.certified_per_second, seen.rate)
+    } else if seen.per_second < 0.97 * seen.rate {
+        format!("{:.0}/s final of {:.0}/s offered", seen.per_second, seen.rate)
     } else if growth > allowed {
         format!(
             "the backlog grows: {} in flight in the middle, {} at the end",
@@ -89,11 +89,10 @@ pub fn find_max(
 }
 
 /// When a network is itself again after an overload: the start of the first second from which on
-/// every one has p99 under the bound and certifies what is offered.
+/// every one has p99 under the bound and makes final what is offered.
 pub fn recovered_after_s(seconds: &[Second], rate: f64, p99_bound_ms: f64) -> Option<f64> {
     let well = |second: &Second| {
-        second.certified_p99_ms.is_some_and(|p99| p99 <= p99_bound_ms)
-            && to_f64(second.certified) >= 0.9 * rate
+        second.p99_ms.is_some_and(|p99| p99 <= p99_bound_ms) && to_f64(second.r#final) >= 0.9 * rate
     };
     let ill =
         seconds.iter().rposition(|second| !well(second)).map_or(0, |index| index.saturating_add(1));
@@ -113,7 +112,7 @@ pub fn soak(seconds: &[Second]) -> Option<Soak> {
         all.sort_by(f64::total_cmp);
         all.get(all.len() / 2).copied().unwrap_or(0.0)
     };
-    let p99 = |part| median(part, |second| second.certified_p99_ms);
+    let p99 = |part| median(part, |second| second.p99_ms);
     let in_flight = |part| median(part, |second| Some(to_f64(second.in_flight)));
     let memory = |part: &[&Second]| {
         let all: Vec<u64> = part.iter().filter_map(|second| second.replica_rss_bytes).collect();
@@ -161,7 +160,7 @@ mod tests {
     fn step_is_held_only_if_nothing_is_lost_late_or_piling_up() {
         let good = Observed {
             rate: 1_000.0,
-            certified_per_second: 999.0,
+            per_second: 999.0,
             p99_ms: 100.0,
             backlog_middle: 100,
             backlog_end: 120,
@@ -171,7 +170,7 @@ mod tests {
         for bad in [
             Observed { lost: 1, ..good },
             Observed { p99_ms: 201.0, ..good },
-            Observed { certified_per_second: 960.0, ..good },
+            Observed { per_second: 960.0, ..good },
             Observed { backlog_end: 300, ..good },
         ] {
             let (held, reason) = judge(&bad, 200.0);
@@ -179,12 +178,12 @@ mod tests {
         }
     }
 
-    fn second(at_s: i64, p99: f64, certified: u64) -> Second {
+    fn second(at_s: i64, p99: f64, finals: u64) -> Second {
         Second {
             at_s,
             offered: 100,
-            certified,
-            certified_p99_ms: Some(p99),
+            r#final: finals,
+            p99_ms: Some(p99),
             in_flight: 10,
             ..Second::default()
         }

@@ -28,6 +28,7 @@ use crate::network::hostile::HostilePeer;
 use crate::network::processes::{Processes, Spec, program};
 use crate::network::prover::Prover;
 use crate::network::target::{Endpoint, Held, Target};
+use crate::report::text::count;
 use crate::result::{BesideProver, Calibration, Costs, Flood, Mode, Outcome, Overload};
 
 /// Payments in a full batch.
@@ -93,10 +94,10 @@ pub fn run(options: &Options) -> Result<Outcome> {
         |offset| keys(offset).first().map(|key| key.public().address()).unwrap_or_default();
     report.accounts = format!("{} in {}", first_of(0).to_bech32(target.hrp()), target.hash);
     progress.begin(&format!("deriving {} accounts per shard", options.own_accounts()));
-    let Options { seed, cross_share, hot_share, hot_accounts, .. } = *options;
+    let Options { seed, hot_share, hot_accounts, .. } = *options;
     let plan = Plan {
         seed,
-        cross_share,
+        cross_share: options.cross_share(),
         hot_share,
         hot_accounts,
         id_age: std::time::Duration::from_secs(options.id_age),
@@ -127,7 +128,7 @@ pub fn run(options: &Options) -> Result<Outcome> {
     let ledger = LoadLedger::new(accounts, target.shards(), rules);
     let engine = Engine::new(ledger, sockets, received, Arc::clone(&stop));
     let pids = processes.as_ref().map(Processes::pids).unwrap_or_default();
-    let meter = Meter::start(&pids, target.endpoints.clone())?;
+    let meter = Meter::start(&pids, target.replica_endpoints().cloned().collect())?;
 
     let mut session = Session::new(engine, meter, progress, options, processes.as_mut());
     let others = (1..=part.of).zip(0..).filter(|(number, _)| *number != part.number);
@@ -160,6 +161,8 @@ pub fn run(options: &Options) -> Result<Outcome> {
     report.calibration = before.map(|before| Calibration { before, after });
     runtime.shutdown_timeout(Duration::from_millis(200));
     let mut outcome = report.outcome(options, &ledger, checks);
+    let has_prices = target.genesis.limits.prices.is_some();
+    outcome.parameters.insert("prices".to_owned(), has_prices.to_string());
     let version = processes.and_then(|_| node_version(options));
     outcome.parameters.extend(version.map(|version| ("node_version".to_owned(), version)));
     Ok(outcome)
@@ -242,18 +245,11 @@ fn start_network(
 /// The rules of the run. They number each shard's endpoints from 0, and use as many as every shard
 /// has.
 fn rules(options: &Options, target: &Target) -> Result<Rules> {
-    let listed = (0..target.shards()).map(|shard| (target.of_shard(shard).count(), shard));
-    let (width, shard) = listed.min().unwrap_or_default();
     ensure!(
-        width >= 2,
-        "shard {shard} has {width} of its replicas among the endpoints, but one has to take a \
-         payment and another to report it. List at least two of each shard with --endpoints"
-    );
-    ensure!(
-        options.cross_share <= 0.0 || target.shards() > 1,
+        options.cross_share() <= 0.0 || target.shards() > 1,
         "--cross-share needs several shards"
     );
-    let width = u8::try_from(width)?;
+    let width = u8::try_from(target.width())?;
     ensure!(options.gateway.is_none_or(|only| only < width), "--gateway must be below {width}");
     let rules =
         Rules::new(width, options.gateway, nanos(options.give_up()), options.every_receipt());
@@ -302,7 +298,8 @@ fn drive(
         settle: None,
         drain: true,
     };
-    let long = |load| Step { load, warm_up, duration, settle: Some(settle), drain: true };
+    let whole = |load| Step { load, warm_up, duration, settle: Some(settle), drain: true };
+    let long = |load| Step { duration: options.long_step(), ..whole(load) };
     let probe = |session: &mut Session<'_>, step: &Step, rate: f64, name: &str| {
         let measured = session.run(step, &format!("{name}: {rate:.0}/s"))?;
         ensure!(!session.stopped(), "interrupted");
@@ -317,7 +314,7 @@ fn drive(
         let full = session
             .run(&long(Load::Batches { size: FULL_BATCH.into() }), "measuring full batches")?;
         report.costs = costs(&lone, &full);
-        rate = (full.certified_per_second() / 2.0).round().max(100.0);
+        rate = (full.per_second() / 2.0).round().max(100.0);
         if options.costs {
             report.measured = Some(full);
             return Ok(());
@@ -344,7 +341,7 @@ fn drive(
         let (found, points) = steps::find_max(rate, options.p99_bound, within, measure)?;
         ensure!(
             found.is_some() || options.capacity,
-            "no rate was held: the network certifies nothing in time"
+            "no rate was held: no payment becomes final in time"
         );
         (report.sweep, rate) = (points, found.unwrap_or(rate));
         // A search by short steps is optimistic, so a long step has to confirm it.
@@ -367,7 +364,10 @@ fn drive(
         closed.map_or(open(rate), |all| Load::Closed { in_flight: all.div_ceil(part.of.into()) });
     let measured = match confirmed.filter(|_| closed.is_none()) {
         Some(measured) => measured,
-        None => session.run(&long(load), "measuring")?,
+        None => {
+            fill(session, &Step { drain: false, ..short(load) }, options.payments_before())?;
+            session.run(&whole(load), "measuring")?
+        }
     };
     if options.soak {
         report.soak = steps::soak(&measured.figures.seconds);
@@ -376,7 +376,7 @@ fn drive(
     let again = Step { duration, ..short(load) };
     if let Some(frames) = options.flood {
         let step = Step { duration: duration.min(FLOODED), ..again };
-        report.flood = Some(flood(dir, session, &step, measured.certified_per_second(), frames)?);
+        report.flood = Some(flood(dir, session, &step, measured.per_second(), frames)?);
     }
     if let Some(circuits) = &options.prove {
         let url = target.first(0)?.client.endpoint();
@@ -390,11 +390,21 @@ fn drive(
     Ok(())
 }
 
+/// Repeats `step` until the run has made so many `payments` final.
+fn fill(session: &mut Session<'_>, step: &Step, payments: u64) -> Result<()> {
+    while session.finals() < payments {
+        let name =
+            format!("warming up: {} of {} payments", count(session.finals()), count(payments));
+        ensure!(session.run(step, &name)?.finals() > 0, "no payment becomes final");
+    }
+    Ok(())
+}
+
 /// What batches of one payment and full ones have cost. The multiple of signature checks is added
 /// once the machine is calibrated again.
 fn costs(lone: &Measured, full: &Measured) -> Option<Costs> {
-    let cpu_us = |step: &Measured| step.used.as_ref()?.replica_cpu_us(step.certified());
-    let usage = &full.used.as_ref().filter(|_| full.certified() > 0)?.usage;
+    let cpu_us = |step: &Measured| step.used.as_ref()?.replica_cpu_us(step.finals());
+    let usage = &full.used.as_ref().filter(|_| full.finals() > 0)?.usage;
     let busiest = usage.busiest.iter().max_by(|a, b| a.cores.total_cmp(&b.cores));
     Some(Costs {
         batch_cpu_us: cpu_us(lone).zip(cpu_us(full)).map(|(lone, payment)| lone - payment),
@@ -402,7 +412,7 @@ fn costs(lone: &Measured, full: &Measured) -> Option<Costs> {
         payment_over_signature_checks: None,
         busiest_thread: busiest
             .map(|busiest| format!("`{}` of {}", busiest.thread, busiest.process)),
-        busiest_thread_us: busiest.map(|busiest| busiest.cores * 1e6 / full.certified_per_second()),
+        busiest_thread_us: busiest.map(|busiest| busiest.cores * 1e6 / full.per_second()),
         stages: usage.stages.clone(),
     })
 }
@@ -419,9 +429,9 @@ fn flood(
     let measured =
         session.run(step, &format!("measuring beside a hostile peer: {frames:.0} frames/s"))?;
     let harm = peer.stop()?;
-    let certified_per_second = measured.certified_per_second();
-    let ratio = certified_per_second / without;
-    Ok(Flood { certified_per_second, ratio, p99_ms: measured.certified_p99_ms(), harm })
+    let per_second = measured.per_second();
+    let ratio = per_second / without;
+    Ok(Flood { per_second, ratio, p99_ms: measured.p99_ms(), harm })
 }
 
 /// Runs `step` beside a prover, which was not there when `without` was measured.
@@ -436,9 +446,9 @@ fn prove(
     let cpu =
         without.used.as_ref().map_or(0.0, |used| used.usage.replica_cpu_s + used.usage.other_cpu_s);
     Ok(BesideProver {
-        p99_without_ms: without.certified_p99_ms().unwrap_or(0.0),
-        p99_ms: measured.certified_p99_ms().unwrap_or(0.0),
-        certified_per_second: measured.certified_per_second(),
+        p99_without_ms: without.p99_ms().unwrap_or(0.0),
+        p99_ms: measured.p99_ms().unwrap_or(0.0),
+        per_second: measured.per_second(),
         cores_without: cpu / without.figures.window_s(),
         proofs,
     })
@@ -478,16 +488,16 @@ fn overload(
     let after = session.run(&step, &format!("recovering: {rate:.0}/s"))?;
     session.set_give_up(options.give_up());
     let shards = session.shards();
-    let certified = over.certified_per_second();
-    let best = report.measured.as_ref().map_or(maximum, |measured| measured.certified_per_second());
+    let per_second = over.per_second();
+    let best = report.measured.as_ref().map_or(maximum, |measured| measured.per_second());
     // The last second of the load may be a part of one.
     let whole: Vec<_> =
         after.figures.seconds.iter().filter(|second| second.at_s < 15).cloned().collect();
     Ok(Overload {
         maximum_per_second: best,
         factor: to_f64(over.figures.sent) / over.figures.window_s() / shards / best,
-        certified_per_second: certified,
-        ratio: certified / best,
+        per_second,
+        ratio: per_second / best,
         refused,
         recovered_after_s: steps::recovered_after_s(&whole, rate * shards, options.p99_bound),
         recovery: whole,

@@ -14,17 +14,20 @@ use super::ids::Prefix;
 pub const CALL_MAX: usize = smt_api::schema::PAYMENTS_PER_CALL_MAX;
 
 const HEX: &[u8; 16] = b"0123456789abcdef";
-const HEAD: &[u8] = br#"{"jsonrpc":"2.0","method":"smt_submitTransactions","params":{"wait":"received","timeout_ms":10000,"payments":["#;
+const HEAD: &str = r#"{"jsonrpc":"2.0","method":"smt_submitTransactions","params":{"#;
 
 /// One `smt_submitTransactions`, written as payments are added.
 #[derive(Debug)]
 pub struct CallText(Vec<u8>);
 
 impl CallText {
-    /// A call that will carry about `payments` payments.
-    pub fn new(payments: usize) -> CallText {
+    /// A call that will carry about `payments` payments. Unless they are read back from another
+    /// replica, the gateway answers only when they are final.
+    pub fn new(payments: usize, are_read_back: bool) -> CallText {
+        let wait = if are_read_back { "received" } else { "final" };
         let mut text = Vec::with_capacity(payments.saturating_mul(330).saturating_add(160));
-        text.extend_from_slice(HEAD);
+        let head = format!(r#"{HEAD}"wait":"{wait}","timeout_ms":10000,"payments":["#);
+        text.extend_from_slice(head.as_bytes());
         CallText(text)
     }
 
@@ -272,7 +275,7 @@ mod tests {
 
     #[test]
     fn calls_are_json_with_the_payments_in_order() {
-        let mut call = CallText::new(2);
+        let mut call = CallText::new(2, true);
         call.push(&[0x00, 0xff]);
         call.push(&[0x1a]);
         let value: serde_json::Value = serde_json::from_str(&call.finish(9)).unwrap();
@@ -281,7 +284,8 @@ mod tests {
         let params = value["params"].clone();
         let decoded: smt_api::schema::SubmitTransactions = serde_json::from_value(params).unwrap();
         assert_eq!(decoded.wait, Some(smt_api::schema::WaitFor::Received));
-        let empty: serde_json::Value = serde_json::from_str(&CallText::new(0).finish(1)).unwrap();
+        let empty: serde_json::Value =
+            serde_json::from_str(&CallText::new(0, true).finish(1)).unwrap();
         assert_eq!(empty["params"]["payments"], serde_json::json!([]));
     }
 

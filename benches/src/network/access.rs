@@ -22,8 +22,8 @@ pub struct Access {
     /// Use the running network that the wallet knows by this name (see `smt-node network`).
     #[arg(long, value_name = "NAME")]
     pub network: Option<NetworkName>,
-    /// Use the running network with these endpoints: at least two replicas of each shard, and best
-    /// all. With --network, they replace the wallet's endpoints.
+    /// Use the running network with these endpoints. One public URL is enough, within its limits.
+    /// For high rates, list all replicas. With --network, they replace the wallet's endpoints.
     #[arg(long, value_name = "URL,…", value_delimiter = ',', value_parser = url)]
     pub endpoints: Vec<EndpointUrl>,
     /// Genesis file of that network [default: requested from the first endpoint]
@@ -65,9 +65,8 @@ impl Access {
         };
         let dir = self.wallet()?;
         let named = Names::read(&dir)?.get(name)?.cloned();
-        let named = named.context(
-            "the wallet keeps no endpoints for `local`; list its replicas with --endpoints",
-        )?;
+        let named = named
+            .context("the wallet keeps no endpoints for `local`; list them with --endpoints")?;
         let genesis = Network::by_hash(&dir, named.genesis_hash)?.dir().join("genesis");
         let urls = if self.endpoints.is_empty() { &named.endpoints } else { &self.endpoints };
         let target = Target::at(urls, Some(&genesis))?;

@@ -1,5 +1,6 @@
 //! A network's genesis, endpoints and accounts.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -41,7 +42,8 @@ pub struct Target {
     pub genesis: Genesis,
     /// Its genesis hash, according to the endpoints.
     pub hash: Digest,
-    /// Every replica that can be reached, in the order of shards and replicas.
+    /// Every replica that can be reached, in the order of shards and replicas. A shard without one
+    /// has another node instead, which forwards to it.
     pub endpoints: Vec<Endpoint>,
 }
 
@@ -52,6 +54,8 @@ pub struct Endpoint {
     pub shard: u32,
     /// Its index.
     pub replica: u8,
+    /// False for a node that only forwards to the shard. Its index is then 0.
+    pub is_replica: bool,
     /// A client of it, which knows its URL.
     pub client: Client,
 }
@@ -88,14 +92,14 @@ impl Target {
         Target::at(&urls, Some(&processes.genesis_file()))
     }
 
-    /// A network that is there. Each endpoint is asked which replica it is, and followers and
-    /// endpoints that do not answer are left out. The genesis comes from `file`, or from the first
+    /// A network that is there. Each endpoint is asked which replica it is, and those that
+    /// do not answer are left out. The genesis comes from `file`, or from the first
     /// endpoint.
     ///
     /// # Errors
-    /// No replica that answers, replicas of different networks, a genesis that cannot be had.
+    /// No endpoint that answers, endpoints of different networks, a genesis that cannot be had.
     pub fn at(urls: &[EndpointUrl], file: Option<&Path>) -> Result<Target> {
-        let (mut endpoints, mut hash) = (Vec::new(), None);
+        let (mut endpoints, mut first) = (Vec::new(), None);
         for url in urls {
             let client = Client::new(url.clone());
             let ask = || client.call::<GetNodeInfo>(&Empty {});
@@ -110,26 +114,20 @@ impl Target {
                 eprintln!("warning: leaving out {url}: {}", one_line(&format!("{error:#}")))
             };
             let Ok(info) = info.map_err(warn) else { continue };
-            ensure!(
-                *hash.get_or_insert(info.genesis_hash) == info.genesis_hash,
-                "{url} is of another network"
-            );
+            let (_, hash) = first.get_or_insert_with(|| (client.clone(), info.genesis_hash));
+            ensure!(*hash == info.genesis_hash, "{url} is of another network");
             let shard: ShardAddress =
                 info.shard.0.parse().with_context(|| format!("{url} names its shard"))?;
             if info.replica < info.committee_size {
-                endpoints.push(Endpoint { shard: shard.index(), replica: info.replica, client });
+                let (shard, replica) = (shard.index(), info.replica);
+                endpoints.push(Endpoint { shard, replica, is_replica: true, client });
             }
         }
-        endpoints.sort_by_key(|endpoint| (endpoint.shard, endpoint.replica));
-        endpoints.dedup_by_key(|endpoint| (endpoint.shard, endpoint.replica));
-        let (first, hash) = endpoints
-            .first()
-            .zip(hash)
-            .context("no replica has answered; list replicas with --endpoints")?;
+        let (first, hash) = first.context("no endpoint has answered")?;
         let genesis = match file {
             Some(file) => read(file)?,
             None => {
-                let reply = retry(Instant::now(), PATIENCE, || first.client.genesis());
+                let reply = retry(Instant::now(), PATIENCE, || first.genesis());
                 let bytes = reply.context("asking for the genesis file")?.file;
                 let bytes = bytes.context(
                     "the endpoint does not send the genesis file: give it with --genesis",
@@ -137,6 +135,18 @@ impl Target {
                 Genesis::read(&bytes.0).context("the endpoint's genesis")?.0
             }
         };
+        for shard in 0..ShardAddress::count(genesis.level) {
+            if endpoints.iter().all(|endpoint| endpoint.shard != shard) {
+                endpoints.push(Endpoint {
+                    shard,
+                    replica: 0,
+                    is_replica: false,
+                    client: first.clone(),
+                });
+            }
+        }
+        endpoints.sort_by_key(|endpoint| (endpoint.shard, endpoint.replica));
+        endpoints.dedup_by_key(|endpoint| (endpoint.shard, endpoint.replica));
         Ok(Target { genesis, hash: Digest(hash.0), endpoints })
     }
 
@@ -159,6 +169,17 @@ impl Target {
     /// Prefix of its addresses.
     pub fn hrp(&self) -> Hrp {
         self.genesis.hrp()
+    }
+
+    /// The endpoints that are replicas.
+    pub fn replica_endpoints(&self) -> impl Iterator<Item = &Endpoint> {
+        self.endpoints.iter().filter(|endpoint| endpoint.is_replica)
+    }
+
+    /// The number of endpoints that every shard has.
+    pub fn width(&self) -> usize {
+        let shards = self.endpoints.chunk_by(|a, b| a.shard == b.shard);
+        shards.map(<[_]>::len).min().unwrap_or(0)
     }
 
     /// The endpoints of a shard.
@@ -196,19 +217,18 @@ impl Target {
         })
     }
 
-    /// Many accounts. The requests share one WebSocket to each shard, so that distance costs
+    /// Many accounts. The requests share one WebSocket to each URL, so that distance costs
     /// little.
     ///
     /// # Errors
     /// A shard does not answer, or the run is interrupted.
     pub fn accounts(&self, addresses: &[Address], progress: &mut Progress) -> Result<Vec<Held>> {
-        let connect =
-            |shard| Ok(Connection::new([self.first(shard)?.client.endpoint().expose_secret()])?);
-        let connections: &[Connection] =
-            &(0..self.shards()).map(connect).collect::<Result<Vec<_>>>()?;
+        let url_of = |shard| anyhow::Ok(self.first(shard)?.client.endpoint().expose_secret());
+        let urls = (0..self.shards()).map(url_of).collect::<Result<BTreeSet<_>>>()?;
+        let connect = |url: String| anyhow::Ok((url.clone(), Connection::new([url])?));
+        let connections = &urls.into_iter().map(connect).collect::<Result<BTreeMap<_, _>>>()?;
         let read = async |address: &Address| {
-            let connection =
-                connections.get(usize::try_from(address.shard(self.genesis.level).index())?);
+            let connection = connections.get(&url_of(address.shard(self.genesis.level).index())?);
             let params = json!({ "address": address.to_bech32(self.hrp()) });
             match connection.context("no such shard")?.insist(GetAccount::NAME, &params).await {
                 Err(error) if error.kind == ErrorKind::UnknownAccount.word() => Ok(Held::default()),

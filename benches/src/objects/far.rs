@@ -48,7 +48,7 @@ pub struct Options {
     #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "benches/shaper")]
     pub shaper: PathBuf,
     /// Write the figures to this file.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::report::json::writable)]
     pub json: Option<PathBuf>,
 }
 

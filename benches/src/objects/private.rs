@@ -39,7 +39,7 @@ pub struct Options {
     #[arg(long, value_name = "FILE")]
     pub node: Option<PathBuf>,
     /// Write the figures to this file.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::report::json::writable)]
     pub json: Option<PathBuf>,
 }
 

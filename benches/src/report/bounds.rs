@@ -8,16 +8,16 @@
 use super::text::{count, figure};
 use crate::result::{Arrivals, Mode, Outcome, Soak, Verdict};
 
-/// Certified payments a second, one shard, under load.
+/// Final payments a second, one shard, under load.
 const RATE: (f64, f64) = (10_000.0, 29_000.0);
-/// Latency of `certified` under load, milliseconds.
+/// Latency under load, milliseconds.
 const P99_MS: f64 = 200.0;
 /// Syncs per payment and replica under load.
 const SYNCS: f64 = 0.02;
 /// Latency of `certified` at low load, milliseconds beyond twice the calibration's sync: median and
 /// 99 %.
 const LOW_LOAD_MS: (f64, f64) = (5.0, 50.0);
-/// Overload: offered over the maximum, certified over the maximum, seconds until it has recovered.
+/// Overload: offered over the maximum, final over the maximum, seconds until it has recovered.
 const OVERLOAD: (f64, f64, f64) = (2.0, 0.8, 5.0);
 /// What payments keep of their rate beside a hostile peer.
 const FLOODED: f64 = 0.9;
@@ -32,7 +32,7 @@ const GROWTH: (f64, f64, f64) = (1.10, 1.25, 1.25);
 /// Up to this rate, payments a second and shard, a run is one at low load.
 const LOW_LOAD: f64 = 200.0;
 /// Replicas of a shard that the bounds are for.
-const REPLICAS: usize = 3;
+const REPLICAS: usize = 4;
 
 /// One bound and the run's result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,21 +98,21 @@ struct Row {
 /// Every bound of a single run.
 const ROWS: [Row; 14] = [
     Row {
-        what: "certified payments a second, one shard",
+        what: "final payments a second, one shard",
         unit: "/s",
         good: Good::AtLeast,
         // A long run stays below the maximum on purpose.
         limit: |run| (loaded_shard(run) && run.soak.is_none()).then_some((RATE.0, Some(RATE.1))),
-        measured: |run| Some(run.certified_per_second),
+        measured: |run| Some(run.rate()),
     },
     Row {
-        what: "certified p99 at that rate",
+        what: "final p99 at that rate",
         unit: " ms",
         good: Good::AtMost,
         limit: |run| {
             (loaded_shard(run) && run.arrivals == Arrivals::OpenLoop).then_some((P99_MS, None))
         },
-        measured: |run| run.latency_ms.certified.map(|latency| latency.p99),
+        measured: |run| run.latency().map(|latency| latency.p99),
     },
     Row {
         what: "syncs per payment and replica",
@@ -145,7 +145,7 @@ const ROWS: [Row; 14] = [
         measured: |run| run.overload.as_ref().map(|overload| overload.factor),
     },
     Row {
-        what: "overload: certified over the maximum",
+        what: "overload: final over the maximum",
         unit: " ×",
         good: Good::AtLeast,
         limit: |run| run.overload.as_ref().map(|_| (OVERLOAD.1, None)),
@@ -164,14 +164,14 @@ const ROWS: [Row; 14] = [
         },
     },
     Row {
-        what: "beside a hostile peer: certified over without it",
+        what: "beside a hostile peer: final over without it",
         unit: " ×",
         good: Good::AtLeast,
         limit: |run| run.flood.as_ref().map(|_| (FLOODED, None)),
         measured: |run| run.flood.as_ref().map(|flood| flood.ratio),
     },
     Row {
-        what: "beside a prover: certified p99 over without it",
+        what: "beside a prover: final p99 over without it",
         unit: " ×",
         good: Good::AtMost,
         limit: |run| run.prover.as_ref().map(|_| (PROVEN, None)),
@@ -200,7 +200,7 @@ const ROWS: [Row; 14] = [
         },
     },
     Row {
-        what: "long run: certified p99, last fifth over first",
+        what: "long run: final p99, last fifth over first",
         unit: " ×",
         good: Good::AtMost,
         limit: |run| run.soak.as_ref().map(|_| (GROWTH.1, None)),
@@ -387,24 +387,24 @@ mod tests {
     fn capacity_is_judged_by_its_rate_and_a_search_for_latency_is_not() {
         let mut search = Outcome { sweep: sample::three_shards().sweep, ..sample::one_shard() };
         search.seconds.iter_mut().for_each(|second| second.offered = 4_000);
-        assert_eq!(verdict(&search, "certified payments"), None);
+        assert_eq!(verdict(&search, "final payments"), None);
         let run = sample::capacity();
-        assert_eq!(verdict(&run, "certified payments"), Some(BoundVerdict::Held));
-        assert_eq!(verdict(&run, "certified p99"), None);
+        assert_eq!(verdict(&run, "final payments"), Some(BoundVerdict::Held));
+        assert_eq!(verdict(&run, "final p99"), None);
     }
 
     #[test]
     fn a_run_under_load_is_judged_by_rate_and_syncs() {
         let mut run = sample::one_shard();
-        assert_eq!(verdict(&run, "certified payments"), Some(BoundVerdict::Held));
+        assert_eq!(verdict(&run, "final payments"), Some(BoundVerdict::Held));
         assert_eq!(verdict(&run, "certified p50 at low"), None);
         let mut smoke = run.clone();
         smoke.seconds.iter_mut().for_each(|second| second.offered = 1_000);
-        assert_eq!(verdict(&smoke, "certified payments"), None);
+        assert_eq!(verdict(&smoke, "final payments"), None);
         assert_eq!(verdict(&smoke, "syncs"), None);
-        run.certified_per_second = 9_999.0;
+        run.final_per_second = Some(9_999.0);
         run.fsyncs_per_payment = None;
-        assert_eq!(verdict(&run, "certified payments"), Some(BoundVerdict::Missed));
+        assert_eq!(verdict(&run, "final payments"), Some(BoundVerdict::Missed));
         assert_eq!(verdict(&run, "syncs"), Some(BoundVerdict::NotMeasured));
         run.complete = false;
         assert_eq!(judge(&run), []);
@@ -413,7 +413,7 @@ mod tests {
     #[test]
     fn three_shards_on_one_machine_are_not_one_shard() {
         let run = sample::three_shards();
-        assert_eq!(verdict(&run, "certified payments"), None);
+        assert_eq!(verdict(&run, "final payments"), None);
         assert_eq!(verdict(&run, "syncs"), Some(BoundVerdict::Held));
     }
 
@@ -428,7 +428,7 @@ mod tests {
             Some(Percentiles { p50: 8.0, p99: 1000.0, ..Percentiles::default() });
         assert_eq!(verdict(&run, "certified p50 at low"), Some(BoundVerdict::Held));
         assert_eq!(verdict(&run, "certified p99 at low"), Some(BoundVerdict::Missed));
-        assert_eq!(verdict(&run, "certified payments"), None);
+        assert_eq!(verdict(&run, "final payments"), None);
         run.latency_ms.certified = Some(Percentiles { p50: 8.1, ..Percentiles::default() });
         assert_eq!(verdict(&run, "certified p50 at low"), Some(BoundVerdict::Missed));
     }
@@ -458,7 +458,7 @@ mod tests {
             p99_last_ms: 20.0,
             ..Soak::default()
         });
-        assert_eq!(verdict(&run, "long run: certified p99"), Some(BoundVerdict::Missed));
+        assert_eq!(verdict(&run, "long run: final p99"), Some(BoundVerdict::Missed));
         assert_eq!(verdict(&run, "long run: in flight"), Some(BoundVerdict::Held));
         assert_eq!(verdict(&run, "long run: memory"), Some(BoundVerdict::NotMeasured));
     }

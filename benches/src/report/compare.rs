@@ -6,7 +6,8 @@
 
 use super::text::{Table, figure, or_dash};
 use super::{bounds, summary};
-use crate::result::Outcome;
+use crate::load::schedule::to_f64;
+use crate::result::{Arrivals, Outcome};
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 
@@ -27,20 +28,30 @@ type Figure = (&'static str, fn(&Outcome) -> Option<f64>);
 const PAYMENT_CPU: Figure =
     ("CPU µs per payment in full batches", |run| run.costs.as_ref()?.payment_cpu_us);
 
-const FIGURES: [Figure; 13] = [
+/// At a fixed rate, batches shrink until the cores are full, so CPU time says nothing there.
+const CLOSED_CPU: Figure = ("CPU µs per payment in a closed loop", |run| {
+    run.replica_cpu_us_per_payment.filter(|_| run.arrivals == Arrivals::ClosedLoop)
+});
+
+const FIGURES: [Figure; 15] = [
     PAYMENT_CPU,
     ("the same over its signature checks", |run| run.costs.as_ref()?.payment_over_signature_checks),
     ("of that, µs of the busiest thread", |run| run.costs.as_ref()?.busiest_thread_us),
     ("CPU µs per batch", |run| run.costs.as_ref()?.batch_cpu_us),
-    ("certified a second and shard", |run| Some(run.certified_per_second)),
+    CLOSED_CPU,
+    ("payments a second and shard", |run| Some(run.rate())),
     ("highest rate within the bound on p99", |run| run.rate_within_p99),
     ("CPU µs per payment, load generator", |run| run.generator_cpu_us_per_payment),
     ("certified p50 ms", |run| run.latency_ms.certified.map(|latency| latency.p50)),
-    ("certified p99 ms", |run| run.latency_ms.certified.map(|latency| latency.p99)),
+    ("final p50 ms", |run| run.latency_ms.r#final.map(|latency| latency.p50)),
     ("final p99 ms", |run| run.latency_ms.r#final.map(|latency| latency.p99)),
     ("snapshotted p99 ms", |run| run.latency_ms.snapshotted.map(|latency| latency.p99)),
     ("syncs per payment and replica", |run| run.fsyncs_per_payment),
     ("bytes written per payment and replica", |run| run.bytes_written_per_payment),
+    ("MiB of the largest replica at the end", |run| {
+        let replicas = run.processes.iter().filter(|process| process.name.starts_with("replica"));
+        replicas.map(|process| to_f64(process.rss_end_bytes >> 20)).reduce(f64::max)
+    }),
 ];
 
 /// What pairs of runs say.
@@ -74,7 +85,8 @@ pub fn compare(pairs: &[(Outcome, Outcome)]) -> Result<Comparison> {
             run.stopped.as_deref().unwrap_or("no reason given")
         );
     }
-    let kinds: BTreeSet<String> = runs().map(summary::title).collect();
+    let kind = |run| format!("{}, counting `{}`", summary::title(run), Outcome::stage(run).name());
+    let kinds: BTreeSet<String> = runs().map(kind).collect();
     ensure!(
         kinds.len() == 1,
         "runs of different kinds are not comparable: {}",
@@ -182,9 +194,9 @@ fn warnings(pairs: &[(Outcome, Outcome)], differences: &[(String, String, String
             "Both code and parameters differ: a ratio cannot be put down to either.".to_owned(),
         );
     }
-    if runs().any(|run| run.costs.is_none()) {
+    if runs().any(|run| run.costs.is_none() && run.arrivals != Arrivals::ClosedLoop) {
         warnings.push(
-            "CPU time is compared only in full batches, which `tps --costs` measures.".to_owned(),
+            "CPU time is compared only between runs of `tps --costs` or `tps --closed`.".to_owned(),
         );
     }
     let limited = runs().filter(|run| run.generator_limited).count();
@@ -287,7 +299,9 @@ mod tests {
             compare(&[(first.clone(), second)]).unwrap_err().to_string().contains("not comparable")
         );
         let (_, mut second) = pair(1.0);
-        second.complete = false;
+        second.format = 1;
+        assert!(compare(&[(first.clone(), second.clone())]).is_err(), "it counts another stage");
+        (second.format, second.complete) = (first.format, false);
         assert!(compare(&[(first, second)]).is_err());
         assert!(compare(&[]).is_err());
     }

@@ -19,7 +19,9 @@ pub fn page(run: &Outcome) -> String {
         include_str!("page.css")
     ));
     run.limit.iter().for_each(|limit| page.paragraph("limit", &limit.text));
-    page.paragraph("", &format!("{}.", summary::headline(run)));
+    if run.window_s > 0.0 {
+        page.paragraph("", &format!("{} ({}).", summary::headline(run), summary::workload(run)));
+    }
     for warning in summary::warnings(run) {
         page.paragraph("warning", &warning);
     }
@@ -30,7 +32,7 @@ pub fn page(run: &Outcome) -> String {
     page.figures(over_time(run));
     page.section(
         "Latency",
-        "From the intended send time to when another replica than the gateway told of it.",
+        "From the intended send time until the generator learned of the stage.",
     );
     page.figures(vec![distributions(run)]);
     page.table(&summary::latencies(run));
@@ -92,7 +94,7 @@ impl Page {
         self.put(format_args!("<p class=\"{class}\">{}</p>\n", escape(text)));
     }
 
-    fn tiles(&mut self, tiles: &[(&str, String)]) {
+    fn tiles(&mut self, tiles: &[(String, String)]) {
         self.put(format_args!("<div class=\"tiles\">"));
         for (name, value) in tiles {
             self.put(format_args!(
@@ -151,25 +153,26 @@ fn class(index: usize, cell: &str) -> &'static str {
     }
 }
 
-fn tiles(run: &Outcome) -> Vec<(&'static str, String)> {
-    let rate = if bounds::shards(run) == 1 {
-        "certified a second"
-    } else {
-        "certified a second and shard"
-    };
+fn tiles(run: &Outcome) -> Vec<(String, String)> {
+    let stage = run.stage().name();
+    let each = if bounds::shards(run) == 1 { "" } else { " and shard" };
     let ms = |of: fn(&crate::result::Percentiles) -> f64| {
-        or_dash(run.latency_ms.certified.as_ref(), |latency| format!("{} ms", figure(of(latency))))
+        or_dash(run.latency().as_ref(), |latency| format!("{} ms", figure(of(latency))))
     };
+    let measured = (run.window_s > 0.0).then(|| run.rate());
     let mut tiles = vec![
-        (rate, figure(run.certified_per_second)),
-        ("certified, p50", ms(|latency| latency.p50)),
-        ("certified, p99", ms(|latency| latency.p99)),
+        (format!("{stage} a second{each}"), or_dash(measured, figure)),
+        (format!("{stage}, p50"), ms(|latency| latency.p50)),
+        (format!("{stage}, p99"), ms(|latency| latency.p99)),
     ];
     let payment_us = run.costs.as_ref().and_then(|costs| costs.payment_cpu_us);
     tiles.extend(
-        payment_us.map(|cpu| ("CPU per payment in full batches", format!("{} µs", figure(cpu)))),
+        payment_us
+            .map(|cpu| ("CPU per payment in full batches".into(), format!("{} µs", figure(cpu)))),
     );
-    tiles.extend(run.calls.as_ref().map(|calls| ("calls a second", figure(calls.per_second))));
+    tiles.extend(
+        run.calls.as_ref().map(|calls| ("calls a second".into(), figure(calls.per_second))),
+    );
     tiles
 }
 
@@ -228,9 +231,9 @@ fn over_time(run: &Outcome) -> Vec<Option<String>> {
         plot(
             "latency over time",
             200.0,
-            "certified p99, ms",
+            "p99, ms",
             Spacing::Log,
-            vec![line("p99 of the second", 0, false, &|second| second.certified_p99_ms)],
+            vec![line("p99 of the second", 0, false, &|second| second.p99_ms)],
         ),
         plot(
             "payments in flight",
@@ -285,7 +288,7 @@ fn distributions(run: &Outcome) -> Option<String> {
     plot.svg()
 }
 
-/// Latency of the rates tried, against what was certified at each: a line that turns up, and back
+/// Latency of the rates tried, against the rate offered: a line that turns up, and back
 /// where a network collapses.
 fn load_curve(run: &Outcome) -> Option<String> {
     let mut sweep = run.sweep.clone();
@@ -301,7 +304,7 @@ fn load_curve(run: &Outcome) -> Option<String> {
     let plot = Plot {
         title: "latency against load".into(),
         x: Axis { label: "offered, payments a second and shard", spacing: Spacing::Linear },
-        y: Axis { label: "certified, ms (logarithmic)", spacing: Spacing::Log },
+        y: Axis { label: "latency, ms (logarithmic)", spacing: Spacing::Log },
         series: vec![line("p50", 0, |point| point.p50_ms), line("p99", 1, |point| point.p99_ms)],
         shaded: Vec::new(),
         span: None,
@@ -343,7 +346,7 @@ mod tests {
             )
         );
         assert!(page.contains("the mean of 3 shards that share this machine"));
-        let sum: f64 = run.certified_per_second_by_shard.iter().sum();
+        let sum = run.rate_of_all();
         assert!(!page.contains(&figure(sum)));
     }
 

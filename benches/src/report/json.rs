@@ -5,7 +5,7 @@ use crate::result::{FORMAT, Outcome};
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use std::io::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Longest file that is read: a run of a day has 86,400 seconds at some 200 bytes.
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -25,7 +25,7 @@ pub fn write(outcome: &Outcome) -> Result<String> {
 /// Reads what [`write()`] wrote.
 ///
 /// # Errors
-/// If it is something else, or of another version.
+/// If it is something else, or of a later version.
 pub fn read(text: &str) -> Result<Outcome> {
     #[derive(Deserialize)]
     struct Head {
@@ -33,8 +33,8 @@ pub fn read(text: &str) -> Result<Outcome> {
     }
     let head: Head = serde_json::from_str(text).context("this is no outcome of a run")?;
     ensure!(
-        head.format == FORMAT,
-        "the file has format {}, this program reads {FORMAT}",
+        (1..=FORMAT).contains(&head.format),
+        "the file has format {}, this program reads up to {FORMAT}",
         head.format
     );
     serde_json::from_str(text).context("this is no outcome of a run")
@@ -64,15 +64,36 @@ pub fn load(path: &Path) -> Result<Outcome> {
 /// If the directory cannot be written.
 pub fn save(path: &Path, text: &str) -> Result<()> {
     let context = || format!("writing {}", path.display());
-    let directory =
-        path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mut file = tempfile::NamedTempFile::new_in(directory).with_context(context)?;
+    let mut file = tempfile::NamedTempFile::new_in(folder_of(path)).with_context(context)?;
     file.write_all(text.as_bytes()).with_context(context)?;
     // Only the owner may read a temporary file; a report has the permissions of other files.
     let readable = std::os::unix::fs::PermissionsExt::from_mode(0o644);
     file.as_file().set_permissions(readable).with_context(context)?;
     file.persist(path).with_context(context)?;
     Ok(())
+}
+
+/// Reads the name of a file that a run will [`save`], and checks that it can. So a mistake shows
+/// before the run has cost time or money.
+///
+/// # Errors
+/// The name is that of a folder, or its folder cannot be written.
+pub fn writable(name: &str) -> Result<PathBuf, String> {
+    let path = PathBuf::from(name);
+    if name.is_empty() || name.ends_with('/') || path.is_dir() {
+        return Err("name a file, not a folder".to_owned());
+    }
+    let folder = folder_of(&path);
+    match tempfile::tempfile_in(folder) {
+        Err(error) if name != "-" => {
+            Err(format!("cannot write to the folder {}: {}", folder.display(), error.kind()))
+        }
+        _ => Ok(path),
+    }
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 #[cfg(test)]
@@ -96,9 +117,20 @@ mod tests {
         let mut outcome = sample::one_shard();
         outcome.format = FORMAT + 1;
         let text = serde_json::to_string(&outcome).unwrap();
-        assert!(format!("{:#}", read(&text).unwrap_err()).contains("format 2"));
+        assert!(format!("{:#}", read(&text).unwrap_err()).contains("format 3"));
         assert!(read("{}").is_err());
         assert!(read("").is_err());
+    }
+
+    #[test]
+    fn a_file_of_version_1_keeps_its_figures_and_their_stage() {
+        let run = read(include_str!("../../tests/result-1.json")).unwrap();
+        assert_eq!((run.stage().name(), run.rate()), ("certified", 20.0));
+        assert_eq!(run.latency(), run.latency_ms.certified);
+        assert!(run.sweep[0].per_second == 20.0 && run.seconds[0].p99_ms.is_some());
+        let text = super::super::terminal::answer(&run, "");
+        assert!(text.contains("20.0 certified payments a second"), "{text}");
+        assert_eq!(read(&write(&run).unwrap()).unwrap(), run);
     }
 
     #[test]

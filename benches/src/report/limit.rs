@@ -56,8 +56,7 @@ pub fn find(run: &Outcome) -> Limit {
     }
     let has_calls_held =
         run.calls.as_ref().is_none_or(|calls| calls.per_second >= HELD * calls.offered_per_second);
-    let has_held =
-        run.arrivals == Arrivals::OpenLoop && run.certified_per_second >= HELD * bounds::load(run);
+    let has_held = run.arrivals == Arrivals::OpenLoop && run.rate() >= HELD * bounds::load(run);
     if has_held && has_calls_held && run.rate_within_p99.is_some() {
         return limit(
             Cause::Latency,
@@ -138,7 +137,7 @@ mod tests {
         };
         assert_eq!(find(&Outcome { calls: Some(calls), ..run.clone() }).cause, Cause::Money);
 
-        (run.certified_per_second, run.machine_busy) = (600.0, Some(0.3));
+        (run.final_per_second, run.machine_busy) = (Some(600.0), Some(0.3));
         assert_eq!(find(&run).cause, Cause::Unknown);
         run.arrivals = Arrivals::ClosedLoop;
         assert_eq!(find(&run).cause, Cause::InFlight);

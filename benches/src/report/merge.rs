@@ -71,6 +71,7 @@ fn check(parts: &[(String, Outcome)]) -> Result<Vec<&PartRecord>> {
             .part
             .as_ref()
             .with_context(|| format!("{name} is not the result of a run with --part"))?;
+        ensure!(run.format == first.format, "{name} and {first_name} come from different releases");
         let (number, of) = (record.part.number, record.part.of);
         ensure!(
             usize::try_from(of) == Ok(parts.len()),
@@ -117,6 +118,9 @@ fn add(all: &mut Outcome, run: &Outcome) -> Result<()> {
     all.certified_per_second += run.certified_per_second;
     all.certified_per_second_by_shard =
         sum(&all.certified_per_second_by_shard, &run.certified_per_second_by_shard)?;
+    all.final_per_second = sum(&all.final_per_second, &run.final_per_second)?;
+    all.final_per_second_by_shard =
+        sum(&all.final_per_second_by_shard, &run.final_per_second_by_shard)?;
     all.counts = sum(&all.counts, &run.counts)?;
     all.calls = sum(&all.calls, &run.calls)?;
     all.conflicts = all.conflicts.max(run.conflicts);
@@ -126,13 +130,13 @@ fn add(all: &mut Outcome, run: &Outcome) -> Result<()> {
         all.busiest_threads.clone_from(&run.busiest_threads);
     }
     for (second, other) in all.seconds.iter_mut().zip(&run.seconds) {
-        let (at_s, p99) = (second.at_s, highest(second.certified_p99_ms, other.certified_p99_ms));
+        let (at_s, p99) = (second.at_s, highest(second.p99_ms, other.p99_ms));
         let (late, stolen) = (
             second.generator_late_s.max(other.generator_late_s),
             highest(second.stolen_cores, other.stolen_cores),
         );
         *second = sum(second, other)?;
-        (second.at_s, second.certified_p99_ms, second.generator_late_s, second.stolen_cores) =
+        (second.at_s, second.p99_ms, second.generator_late_s, second.stolen_cores) =
             (at_s, p99, late, stolen);
     }
     if (run.generator_limited, run.generator.lag_p99_ms)
@@ -206,6 +210,7 @@ mod tests {
             (all.certified_per_second, all.certified_per_second_by_shard[0]),
             (20_920.0, 20_920.0)
         );
+        assert_eq!((all.rate(), all.final_per_second_by_shard[0]), (20_920.0, 20_920.0));
         let latency = all.latency_ms.certified.unwrap();
         assert_eq!((latency.count, latency.p50, latency.p99), (1_000, 1.0, 2.0));
         assert!(all.counts.add_up() && all.counts.offered == 1_470_000);

@@ -10,9 +10,9 @@ use crate::result::{Outcome, Percentiles};
 type Figure = fn(&Outcome) -> Option<f64>;
 
 const FIGURES: [(&str, Figure); 6] = [
-    ("rate", |run| Some(run.certified_per_second * parts(run))),
-    ("p50", |run| latency(run.latency_ms.certified, lost(run), 0.5, |latency| latency.p50)),
-    ("p99", |run| latency(run.latency_ms.certified, lost(run), 0.01, |latency| latency.p99)),
+    ("rate", |run| Some(run.rate() * parts(run))),
+    ("p50", |run| latency(run.latency(), lost(run), 0.5, |latency| latency.p50)),
+    ("p99", |run| latency(run.latency(), lost(run), 0.01, |latency| latency.p99)),
     ("failed", |run| (run.counts.offered > 0).then(|| lost(run) + failed_calls(run))),
     ("call_rate", |run| Some(run.calls.as_ref()?.per_second * parts(run))),
     ("call_p99", |run| {
@@ -113,8 +113,8 @@ mod tests {
     #[test]
     fn thresholds_are_met_or_missed() {
         let mut run = sample::one_shard();
-        assert!(meets(&run, "rate>=10460, p99 <= 87,p50<31,failed<=10"));
-        for missed in ["rate>10460", "p99<87", "failed<=0,rate>1", "call_p99<1000", "call_rate>=0"]
+        assert!(meets(&run, "rate>=10460, p99 <= 131,p50<46,failed<=10"));
+        for missed in ["rate>10460", "p99<130", "failed<=0,rate>1", "call_p99<1000", "call_rate>=0"]
         {
             assert!(!meets(&run, missed), "{missed}");
         }

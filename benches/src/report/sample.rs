@@ -39,7 +39,7 @@ fn second(at_s: i64, rate: u64) -> Second {
         refused: 0,
         in_flight: 400 + wave,
         generator_late_s: None,
-        certified_p99_ms: Some(70.0 + wave as f64 / 4.0),
+        p99_ms: Some(70.0 + wave as f64 / 4.0),
         final_ms: [(75, rate)].into(),
         replica_cores: Some(0.9),
         replica_rss_bytes: Some((300 << 20) + at_s.unsigned_abs() * 100_000),
@@ -74,7 +74,7 @@ pub(super) fn one_shard() -> Outcome {
     let parameters = [
         ("rate", "10500"),
         ("shards", "1"),
-        ("replicas", "3"),
+        ("replicas", "4"),
         ("seed", "7"),
         ("duration", "60"),
         ("cross_share", "0.0"),
@@ -103,6 +103,8 @@ pub(super) fn one_shard() -> Outcome {
         },
         sync: "every commit that asks for it, grouped".into(),
         window_s: 60.0,
+        final_per_second: Some(10_460.0),
+        final_per_second_by_shard: vec![10_460.0],
         certified_per_second: 10_460.0,
         certified_per_second_by_shard: vec![10_460.0],
         replica_cpu_us_per_payment: Some(87.5),
@@ -150,7 +152,7 @@ pub(super) fn one_shard() -> Outcome {
         checks: Checks {
             accounting: pass("735,000 offered, all accounted for"),
             conservation: pass("supply 1,000,000,000 + 0 in flight = genesis"),
-            equal_roots: pass("3 replicas, epoch 71"),
+            equal_roots: pass("4 replicas, epoch 71"),
             receipts_checked: pass("735 of 735"),
             balances: pass("100 accounts"),
         },
@@ -195,6 +197,8 @@ pub(super) fn three_shards() -> Outcome {
     let mut run = one_shard();
     run.certified_per_second_by_shard = vec![3_100.0, 3_050.0, 3_210.0];
     run.certified_per_second = 3_120.0;
+    run.final_per_second_by_shard = run.certified_per_second_by_shard.clone();
+    run.final_per_second = Some(3_120.0);
     run.parameters.insert("shards".into(), "3".into());
     run.parameters.insert("cross_share".into(), "0.5".into());
     run.counts.cross_shard = 367_000;
@@ -208,7 +212,7 @@ pub(super) fn three_shards() -> Outcome {
     });
     let point = |rate: f64, p99_ms: f64, held: bool| SweepPoint {
         rate,
-        certified_per_second: rate.min(3_300.0),
+        per_second: rate.min(3_300.0),
         p50_ms: p99_ms / 3.0,
         p99_ms,
         backlog_growth: if held { 3 } else { 9_000 },

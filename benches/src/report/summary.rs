@@ -1,7 +1,8 @@
 //! The figures of a run in tables that the terminal and the page share, so that they cannot differ.
 
 use super::bounds::{self, BoundVerdict};
-use super::text::{Table, count, figure, mebibytes, or_dash, percent};
+use super::text::{Table, count, figure, mebibytes, or_dash, percent, whole};
+use crate::load::options::Options;
 use crate::result::{Arrivals, Latencies, Mode, Outcome, Percentiles, StageCpu, Verdict};
 use smt_hostile::Tally;
 use std::time::{Duration, UNIX_EPOCH};
@@ -16,19 +17,42 @@ pub(super) fn title(run: &Outcome) -> String {
     format!("smt-bench tps: {}, {arrivals}", run.mode.words())
 }
 
+/// The workload in one line, which belongs beside any figure that is quoted.
+pub(super) fn workload(run: &Outcome) -> String {
+    let number = |name: &str| run.parameters.get(name)?.parse::<f64>().ok().filter(|it| *it > 0.0);
+    let prices = |has: &String| if has == "true" { "prices" } else { "no prices" }.to_owned();
+    let (shards, seconds) = (bounds::shards(run), figure(run.window_s));
+    let crossing = 100.0 * number("cross_share").unwrap_or(0.0);
+    let parts = [
+        bounds::replicas(run).map(|seats| format!("{seats} seats")),
+        run.parameters.get("prices").map(prices),
+        (shards > 1).then(|| format!("{crossing:.0} % crossing between {shards} shards")),
+        number("accounts").map(|each| format!("{} accounts", whole(each * shards as f64))),
+        number("hot_share").map(|share| format!("{:.0} % to hot accounts", 100.0 * share)),
+        number("id_age").map(|age| format!("ids {} s old", whole(age))),
+        Some(match is_sustained(run) {
+            true => format!("sustained for {seconds} s"),
+            false => format!("a burst of {seconds} s"),
+        }),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
+}
+
+fn is_sustained(run: &Outcome) -> bool {
+    run.window_s >= Options::SUSTAINED.as_secs_f64()
+}
+
 /// The throughput in one sentence, with what it is a rate of.
 pub(super) fn headline(run: &Outcome) -> String {
-    let rate = figure(run.certified_per_second);
+    let rate = format!("{} {}", figure(run.rate()), run.stage().name());
     let payments = match bounds::shards(run) {
-        1 => format!("{rate} certified payments a second, one shard"),
+        1 => format!("{rate} payments a second, one shard"),
         shards if run.mode == Mode::Endpoints => {
-            let all = figure(run.certified_per_second_by_shard.iter().sum());
-            format!(
-                "{rate} certified payments a second per shard, and {all} in all {shards} shards"
-            )
+            let all = figure(run.rate_of_all());
+            format!("{rate} payments a second per shard, and {all} in all {shards} shards")
         }
         shards => format!(
-            "{rate} certified payments a second per shard, the mean of {shards} shards that share \
+            "{rate} payments a second per shard, the mean of {shards} shards that share \
              this machine; that is no figure of a network"
         ),
     };
@@ -53,11 +77,9 @@ pub(super) fn capacity(run: &Outcome) -> Table {
         value.into_iter().for_each(|value| table.row([name, &format!("{} {unit}", figure(value))]));
     };
     let (costs, rate) = (run.costs.clone().unwrap_or_default(), "payments a second and shard");
-    row(
-        "highest sustained rate (closed loop)",
-        bounds::is_capacity(run).then_some(run.certified_per_second),
-        rate,
-    );
+    let highest = if is_sustained(run) { "sustained rate" } else { "rate in a burst" };
+    let capacity = bounds::is_capacity(run).then(|| run.rate());
+    row(&format!("highest {highest} (closed loop)"), capacity, rate);
     let bound = run.parameters.get("p99_bound").map_or("?", |bound| bound.trim_end_matches(".0"));
     row(&format!("highest rate with a p99 of at most {bound} ms"), run.rate_within_p99, rate);
     let (thread, thread_us) = (costs.busiest_thread.unwrap_or_default(), costs.busiest_thread_us);
@@ -341,7 +363,7 @@ pub(super) fn threads(run: &Outcome) -> Table {
 pub(super) fn sweep(run: &Outcome) -> Table {
     let mut table = Table::new(&[
         "offered/s and shard",
-        "certified/s",
+        &format!("{}/s", run.stage().name()),
         "p50 ms",
         "p99 ms",
         "backlog grew by",
@@ -353,7 +375,7 @@ pub(super) fn sweep(run: &Outcome) -> Table {
             if point.held { "held".to_owned() } else { format!("not held: {}", point.reason) };
         table.row([
             figure(point.rate),
-            figure(point.certified_per_second),
+            figure(point.per_second),
             figure(point.p50_ms),
             figure(point.p99_ms),
             point.backlog_growth.to_string(),
@@ -394,6 +416,7 @@ pub(super) fn bound_lines(run: &Outcome) -> Table {
 
 /// Overload and long run, in sentences.
 pub(super) fn special(run: &Outcome) -> Vec<String> {
+    let stage = run.stage().name();
     let overload = run.overload.as_ref().map(|overload| {
         let recovered = overload.recovered_after_s.map_or_else(
             || "it did not recover".to_owned(),
@@ -401,10 +424,10 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
         );
         format!(
             "Overload: {} times the maximum of {} payments a second and shard was offered; {} \
-             were certified ({} of the maximum), {} entries were refused for now; {recovered}.",
+             were {stage} ({} of the maximum), {} entries were refused for now; {recovered}.",
             figure(overload.factor),
             figure(overload.maximum_per_second),
-            figure(overload.certified_per_second),
+            figure(overload.per_second),
             percent(overload.ratio),
             count(overload.refused)
         )
@@ -412,7 +435,7 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
     let soak = run.soak.as_ref().map(|soak| {
         let memory = |bytes: Option<u64>| or_dash(bytes, mebibytes);
         format!(
-            "Long run of {} s, first fifth and last fifth: certified p99 {} and {} ms, in flight \
+            "Long run of {} s, first fifth and last fifth: {stage} p99 {} and {} ms, in flight \
              {} and {} (medians), memory of all replicas {} and {}.",
             figure(soak.duration_s),
             figure(soak.p99_first_ms),
@@ -426,10 +449,10 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
     let flood = run.flood.as_ref().map(|flood| {
         let Tally { frames, connections, refused, ended, .. } = flood.harm;
         format!(
-            "Beside a hostile peer: {} payments a second and shard were certified ({} of those \
-             without it), certified p99 {} ms; it sent {} frames over {} connections, {} of them \
+            "Beside a hostile peer: {} payments a second and shard were {stage} ({} of those \
+             without it), with a p99 of {} ms; it sent {} frames over {} connections, {} of them \
              ended by replicas, and got none {} times.",
-            figure(flood.certified_per_second),
+            figure(flood.per_second),
             percent(flood.ratio),
             or_dash(flood.p99_ms, figure),
             count(frames),
@@ -441,10 +464,10 @@ pub(super) fn special(run: &Outcome) -> Vec<String> {
     let prover = run.prover.as_ref().map(|beside| {
         format!(
             "Beside a prover, which made {} proofs: {} payments a second and shard were \
-             certified, with p99 {} ms instead of {}; without it replicas and load generator used \
+             {stage}, with p99 {} ms instead of {}; without it replicas and load generator used \
              {} cores.",
             count(beside.proofs),
-            figure(beside.certified_per_second),
+            figure(beside.per_second),
             figure(beside.p99_ms),
             figure(beside.p99_without_ms),
             figure(beside.cores_without)

@@ -1,7 +1,7 @@
 //! The report on the terminal: one screen that answers, and further tables on request.
 
+use super::summary;
 use super::text::{Table, count, figure};
-use super::{bounds, summary};
 use crate::result::{Arrivals, Outcome, Verdict};
 
 /// Longest line before it is broken between words.
@@ -14,10 +14,10 @@ const LABEL: usize = 9;
 #[must_use]
 pub fn answer(run: &Outcome, plots: &str) -> String {
     let mut rows = Vec::from_iter(summary::warnings(run).into_iter().map(|text| ("warning", text)));
-    let committee = bounds::replicas(run).map(|count| format!("committees of {count}, "));
-    let (mode, seconds) = (run.mode.words(), figure(run.window_s));
-    rows.push(("run", format!("{}{mode}, {seconds} s", committee.unwrap_or_default())));
-    rows.push(("rate", summary::headline(run)));
+    if run.window_s > 0.0 {
+        rows.extend([("run", summary::workload(run)), ("", run.mode.words().to_owned())]);
+        rows.push(("rate", summary::headline(run)));
+    }
     let counts = &run.counts;
     if let unpaid @ 1.. = counts.offered.saturating_sub(counts.r#final) {
         rows.push((
@@ -33,7 +33,7 @@ pub fn answer(run: &Outcome, plots: &str) -> String {
     }
     let latencies = &run.latency_ms;
     for (label, stage, found) in
-        [("latency", "certified", latencies.certified), ("", "final", latencies.r#final)]
+        [("latency", "final", latencies.r#final), ("", "certified", latencies.certified)]
     {
         let text = found.map(|it| {
             format!("{stage} in {} ms (median), {} ms (p99)", figure(it.p50), figure(it.p99))
@@ -47,9 +47,12 @@ pub fn answer(run: &Outcome, plots: &str) -> String {
     rows.extend(summary::special(run).into_iter().map(|text| ("also", text)));
     rows.extend([("checks", checks(run)), ("plots", plots.to_owned())]);
     let indent = format!("\n{:LABEL$}", "");
-    rows.iter()
-        .map(|(label, text)| format!("{label:LABEL$}{}\n", fold(text).replace('\n', &indent)))
-        .collect()
+    let line = |(label, text): (&str, String)| {
+        // The workload stays on one line, so that it can be quoted.
+        let text = if label == "run" { text } else { fold(&text).replace('\n', &indent) };
+        format!("{label:LABEL$}{text}\n")
+    };
+    rows.into_iter().map(line).collect()
 }
 
 /// The names of the checks, by verdict.
@@ -64,7 +67,7 @@ fn checks(run: &Outcome) -> String {
     Vec::from_iter(verdicts.into_iter().filter_map(named)).join("; ")
 }
 
-/// The project's own [`bounds`], as far as this run can judge them.
+/// The project's own [bounds](super::bounds), as far as this run can judge them.
 #[must_use]
 pub fn own_bounds(run: &Outcome) -> String {
     summary::bound_lines(run).text()
@@ -128,7 +131,8 @@ mod tests {
             run.limit = Some(super::super::limit::find(&run));
             let text = answer(&run, "--html");
             assert!(text.lines().count() < 24, "{text}");
-            assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
+            let mut folded = text.lines().filter(|line| !line.starts_with("run "));
+            assert!(folded.all(|line| line.chars().count() <= WIDTH), "{text}");
             for part in ["payments a second", "(p99)", "Limited by", "passed: ", "--html"] {
                 assert!(text.contains(part), "no '{part}' in\n{text}");
             }
@@ -138,6 +142,25 @@ mod tests {
         }
         let bounds = own_bounds(&sample::one_shard());
         assert!(bounds.contains("held") && !bounds.contains("MISSED"), "{bounds}");
+    }
+
+    #[test]
+    fn one_line_names_the_workload() {
+        let line = |run: &Outcome| answer(run, "").lines().next().unwrap().to_owned();
+        let mut run = sample::three_shards();
+        run.parameters.extend(
+            [("prices", "true"), ("accounts", "1000"), ("replicas", "4")]
+                .map(|(name, value)| (name.to_owned(), value.to_owned())),
+        );
+        assert_eq!(
+            line(&run),
+            "run      4 seats, prices, 50 % crossing between 3 shards, 3,000 accounts, a burst of 60.0 s"
+        );
+        run.window_s = 300.0;
+        run.parameters.insert("prices".into(), "false".into());
+        assert!(line(&run).contains(" no prices, ") && line(&run).ends_with("sustained for 300 s"));
+        run.window_s = 0.0;
+        assert!(!text(&run).contains("payments a second"), "nothing was measured");
     }
 
     #[test]
@@ -158,7 +181,7 @@ mod tests {
         let run = sample::three_shards();
         let text = text(&run);
         assert!(text.contains("per shard, the mean of 3 shards that share this machine"), "{text}");
-        let sum: f64 = run.certified_per_second_by_shard.iter().sum();
+        let sum = run.rate_of_all();
         assert!(!text.contains(&super::super::text::figure(sum)), "{text}");
     }
 
