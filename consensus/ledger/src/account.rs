@@ -1,9 +1,10 @@
 //! The two forms in which `ShardLedger` keeps each account: a leaf of the Merkle trie, for roots
-//! and proofs, and an entry of a hash table, for fast look-ups.
+//! and proofs, and a [`Record`], for fast look-ups.
 
 use foldhash::fast::RandomState;
 use hashbrown::HashTable;
-use hashbrown::hash_table::Entry;
+use smt_consensus::ports::{AccountNumber, LiveAccount, Numbered};
+use smt_consensus::table::capacity_after_cut;
 use smt_trie::Leaf;
 use smt_types::Address;
 pub(crate) use smt_types::proof::{ACCOUNT_BYTES, Account, StateParts};
@@ -17,28 +18,46 @@ pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
     Leaf { value, sum: account.balance.0 }
 }
 
-/// The accounts at a cut.
+/// The maximum number of accounts to prefetch at a time, so that they are still in the processor's
+/// cache when they are used.
+pub(crate) const PREFETCH_MAX: usize = 512;
+
+/// All that a replica knows of an account.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Record {
+    address: Address,
+    /// The account at the newest cut, or `None` if only a payment since then has created it.
+    pub(crate) cut: Option<Account>,
+    pub(crate) live: LiveAccount,
+}
+
+/// The accounts at the newest cut, and in the live state.
 ///
-/// Each account and its address form one record of a vector, and the hash table holds only
-/// positions in that vector. This saves memory: up to half of a hash table's buckets are empty, and
-/// an empty bucket then wastes only the size of a position.
+/// The records lie in a vector, and an [`AccountNumber`] is a position in it. The hash table holds
+/// only such positions. This saves memory: up to half of a hash table's buckets are empty, and an
+/// empty bucket then wastes only the size of a position.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Accounts {
-    records: Vec<(Address, Account)>,
+    records: Vec<Record>,
     positions: HashTable<u32>,
     /// The hasher has a random seed in each process, so that an attacker cannot choose addresses
     /// that collide.
     hasher: RandomState,
+    /// The positions of the records that `reset_live` has to visit.
+    changed: Vec<u32>,
+    /// The number of accounts at the newest cut.
+    len: usize,
 }
 
 #[allow(clippy::indexing_slicing, reason = "the table has exactly the positions of the records")]
 impl Accounts {
-    pub(crate) fn new(records: Vec<(Address, Account)>) -> Result<Accounts, Address> {
-        let (positions, hasher) = (HashTable::with_capacity(records.len()), RandomState::default());
-        let mut accounts = Accounts { records, positions, hasher };
-        for position in 0..accounts.len() {
-            let (address, _) = accounts.records[position];
-            if accounts.find_or_add(&address, position).is_some() {
+    /// Returns the accounts of a cut, or else an address that occurs twice.
+    pub(crate) fn new(cut: Vec<(Address, Account)>) -> Result<Accounts, Address> {
+        let (records, positions) =
+            (Vec::with_capacity(cut.len()), HashTable::with_capacity(cut.len()));
+        let mut accounts = Accounts { records, positions, ..Accounts::default() };
+        for (address, account) in cut {
+            if accounts.set_cut(address.into(), Some(account)).is_some() {
                 return Err(address);
             }
         }
@@ -46,74 +65,109 @@ impl Accounts {
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.records.len()
+        self.len
     }
 
-    /// Returns all accounts, in an order that differs between replicas.
-    pub(crate) fn unordered(&self) -> &[(Address, Account)] {
-        &self.records
+    /// Returns the accounts at the newest cut, in an order that differs between replicas.
+    pub(crate) fn unordered(&self) -> impl Iterator<Item = (Address, Account)> {
+        self.records.iter().filter_map(|record| Some((record.address, record.cut?)))
     }
 
-    pub(crate) fn get(&self, address: &Address) -> Option<&Account> {
-        let found = self
-            .positions
-            .find(self.hasher.hash_one(address), |at| self.records[*at as usize].0 == *address);
-        found.map(|at| &self.records[*at as usize].1)
+    fn position(&self, Numbered(address, number): Numbered) -> Option<u32> {
+        let is_at =
+            |at: &u32| self.records.get(*at as usize).is_some_and(|it| it.address == address);
+        let find = || self.positions.find(self.hasher.hash_one(address), is_at).copied();
+        Some(number.0).filter(is_at).or_else(find)
     }
 
-    /// Loads accounts into the CPU cache, first all positions and then all records. Two short loops
-    /// let the CPU overlap many cache misses.
-    pub(crate) fn prefetch<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) {
-        // Accept the first candidate without comparing addresses, which would already load the
-        // record. A wrong guess only wastes a prefetch.
-        let likely =
-            |address| self.positions.find(self.hasher.hash_one(address), |_| true).copied();
-        let positions: Vec<u32> = addresses.into_iter().filter_map(likely).collect();
-        for at in positions {
-            std::hint::black_box(self.records[at as usize]);
-        }
+    pub(crate) fn record(&self, account: Numbered) -> Option<&Record> {
+        Some(&self.records[self.position(account)? as usize])
     }
 
-    pub(crate) fn insert(&mut self, address: Address, account: Account) -> Option<Account> {
-        let Some(position) = self.find_or_add(&address, self.len()) else {
-            self.records.push((address, account));
-            return None;
+    /// Returns an account at the newest cut.
+    pub(crate) fn cut(&self, account: Numbered) -> Option<Account> {
+        self.record(account)?.cut
+    }
+
+    /// Returns the accounts' numbers, and loads their records into the processor's cache.
+    pub(crate) fn numbers(&self, addresses: &[Address]) -> Vec<AccountNumber> {
+        // Guess first, without comparing addresses, which would wait for each record in turn.
+        let guess = |address| {
+            let first = self.positions.find(self.hasher.hash_one(address), |_| true);
+            first.copied().map(AccountNumber).unwrap_or_default()
         };
-        Some(std::mem::replace(&mut self.records[position].1, account))
-    }
-
-    /// Removes an account, and moves the last record into its position.
-    pub(crate) fn remove(&mut self, address: &Address) -> Option<Account> {
-        let Accounts { records, positions, hasher } = self;
-        let entry = positions
-            .find_entry(hasher.hash_one(address), |at| records[*at as usize].0 == *address);
-        let (position, _) = entry.ok()?.remove();
-        let (_, account) = records.swap_remove(position as usize);
-        if let Some((moved, _)) = records.get(position as usize) {
-            let last =
-                positions.find_mut(hasher.hash_one(moved), |at| *at as usize == records.len());
-            *last.expect("every row is in the table") = position;
+        let mut numbers: Vec<_> = addresses.iter().map(guess).collect();
+        self.prefetch(numbers.iter().copied());
+        for (number, address) in numbers.iter_mut().zip(addresses) {
+            *number =
+                self.position(Numbered(*address, *number)).map(AccountNumber).unwrap_or_default();
         }
-        Some(account)
+        numbers
     }
 
-    /// Returns the position of `address`. If the address is unknown, assigns it the position `new`
-    /// and returns `None`.
-    fn find_or_add(&mut self, address: &Address, new: usize) -> Option<usize> {
-        let Accounts { records, positions, hasher } = self;
-        let key = |at: &u32| &records[*at as usize].0;
-        match positions.entry(
-            hasher.hash_one(address),
-            |at| key(at) == address,
-            |at| hasher.hash_one(key(at)),
-        ) {
-            Entry::Occupied(entry) => Some(*entry.get() as usize),
-            Entry::Vacant(entry) => {
-                entry.insert(
-                    u32::try_from(new).expect("2^32 accounts would take a terabyte of memory"),
-                );
-                None
+    pub(crate) fn prefetch(&self, numbers: impl Iterator<Item = AccountNumber>) {
+        for record in numbers.filter_map(|number| self.records.get(number.0 as usize)) {
+            std::hint::black_box(*record);
+        }
+    }
+
+    /// Returns the position of an account's record, which is added if there is none.
+    fn open(&mut self, account: Numbered) -> u32 {
+        self.position(account).unwrap_or_else(|| {
+            let Accounts { records, positions, hasher, .. } = self;
+            let new = u32::try_from(records.len()).expect("2^32 accounts would take a terabyte");
+            records.push(Record { address: account.0, cut: None, live: LiveAccount::default() });
+            let hash = |at: &u32| hasher.hash_one(records[*at as usize].address);
+            positions.insert_unique(hash(&new), new, hash);
+            new
+        })
+    }
+
+    /// Returns a live account for a change. It is created if it does not exist.
+    pub(crate) fn live_mut(&mut self, account: Numbered) -> &mut LiveAccount {
+        let position = self.open(account);
+        self.changed.push(position);
+        &mut self.records[position as usize].live
+    }
+
+    /// Sets an account's value at a new cut, or deletes it, and returns its value before.
+    /// `reset_live` has to follow.
+    pub(crate) fn set_cut(&mut self, account: Numbered, value: Option<Account>) -> Option<Account> {
+        let position = self.open(account);
+        self.changed.extend(value.is_none().then_some(position));
+        let record = &mut self.records[position as usize];
+        record.live = value.unwrap_or_default().into();
+        let before = std::mem::replace(&mut record.cut, value);
+        self.len = self.len.saturating_add(value.iter().len()).saturating_sub(before.iter().len());
+        before
+    }
+
+    /// Makes the live state equal to that of the newest cut. This is the only function that
+    /// changes accounts' numbers.
+    pub(crate) fn reset_live(&mut self) {
+        let mut gone = Vec::new();
+        self.changed.shrink_to(capacity_after_cut(self.changed.len()));
+        for position in self.changed.drain(..) {
+            let record = &mut self.records[position as usize];
+            match record.cut {
+                Some(account) => record.live = account.into(),
+                None => gone.push(record.address),
             }
+        }
+        gone.iter().for_each(|address| self.remove(address));
+    }
+
+    /// Removes a record, and moves the last one into its position.
+    fn remove(&mut self, address: &Address) {
+        let Accounts { records, positions, hasher, .. } = self;
+        let is_its = |at: &u32| records[*at as usize].address == *address;
+        let Ok(entry) = positions.find_entry(hasher.hash_one(address), is_its) else { return };
+        let (position, _) = entry.remove();
+        records.swap_remove(position as usize);
+        if let Some(moved) = records.get(position as usize) {
+            let is_last = |at: &u32| *at as usize == records.len();
+            let last = positions.find_mut(hasher.hash_one(moved.address), is_last);
+            *last.expect("every record is in the table") = position;
         }
     }
 }
@@ -126,30 +180,39 @@ mod tests {
     use std::collections::BTreeMap;
 
     proptest! {
+        /// Most numbers are wrong or outdated.
         #[test]
-        fn accounts_agree_with_a_model(
-            changes in prop::collection::vec((0..40u8, any::<Option<u64>>()), 0..200)
+        fn accounts_agree_with_a_model_whatever_their_numbers(
+            changes in prop::collection::vec((0..40u8, 0..50u32, 0..4u8, any::<u64>()), 0..200)
         ) {
-            let (mut accounts, mut model) = (Accounts::default(), BTreeMap::new());
-            for (byte, balance) in changes {
+            let (mut accounts, mut cut, mut live) =
+                (Accounts::default(), BTreeMap::new(), BTreeMap::new());
+            for (byte, number, kind, balance) in changes {
                 let address = Address([byte; 32]);
-                prop_assert_eq!(accounts.get(&address), model.get(&address));
-                match balance
-                    .map(|balance| Account { balance: Amount(balance), next_seq: Seq(0) })
-                {
-                    Some(account) => prop_assert_eq!(
-                        accounts.insert(address, account),
-                        model.insert(address, account)
-                    ),
-                    None => prop_assert_eq!(accounts.remove(&address), model.remove(&address)),
+                let numbered = Numbered(address, AccountNumber(number));
+                let account = Account { balance: Amount(balance), next_seq: Seq(0) };
+                if kind < 2 {
+                    *accounts.live_mut(numbered) = account.into();
+                    live.insert(address, account);
+                } else {
+                    let value = (kind == 2).then_some(account);
+                    prop_assert_eq!(accounts.set_cut(numbered, value), cut.remove(&address));
+                    cut.extend(value.map(|value| (address, value)));
+                    accounts.reset_live();
+                    live.clone_from(&cut);
                 }
-                prop_assert_eq!(accounts.len(), model.len());
+                let all = Vec::from_iter((0..40).map(|byte| Address([byte; 32])));
+                for (address, number) in all.iter().zip(accounts.numbers(&all)) {
+                    let record = accounts.records.get(number.0 as usize);
+                    let expected = live.get(address).map(|live| (*address, (*live).into()));
+                    prop_assert_eq!(record.map(|it| (it.address, it.live)), expected);
+                }
+                prop_assert_eq!(&BTreeMap::from_iter(accounts.unordered()), &cut);
+                prop_assert_eq!(accounts.len(), cut.len());
             }
-            let records = accounts.unordered();
-            prop_assert_eq!(
-                Accounts::new(records.repeat(2)).err(),
-                records.first().map(|(address, _)| *address)
-            );
+            let listed = Vec::from_iter(accounts.unordered());
+            let first = listed.first().map(|(address, _)| *address);
+            prop_assert_eq!(Accounts::new(listed.repeat(2)).err(), first);
         }
     }
 }

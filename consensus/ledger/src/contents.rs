@@ -37,7 +37,7 @@ impl ShardLedger {
     /// live state.
     #[must_use]
     pub fn contents(&self) -> Contents {
-        let mut accounts = self.accounts.unordered().to_vec();
+        let mut accounts = Vec::from_iter(self.accounts.unordered());
         accounts.sort_unstable_by_key(|(address, _)| *address);
         Contents {
             accounts,

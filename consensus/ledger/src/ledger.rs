@@ -1,7 +1,7 @@
 //! [`ShardLedger`] holds one shard's [cut state and live state](crate#two-states) in memory, and
 //! implements the [`Ledger`] trait.
 
-use crate::account::{Account, Accounts, StateParts, leaf_of};
+use crate::account::{Account, Accounts, PREFETCH_MAX, StateParts, leaf_of};
 use crate::channels::{ChannelPair, channel_changes, put_channels};
 use crate::error::LedgerError;
 use crate::execution::Execution;
@@ -17,12 +17,11 @@ use crate::undo::{UNDO, Undo};
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
-    ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges,
-    RequestKey, Runner, Snapshot, Task, Unpaid, Write, recorded,
+    AccountNumber, ApplyError, Arrivals, CutError, Known, LaneState, Ledger, Numbered,
+    ObjectChanges, RequestKey, Runner, Snapshot, Standing, Task, Unpaid, Write, recorded,
 };
 use smt_consensus::routes::Routes;
 use smt_consensus::stored;
-use smt_consensus::table::PREFETCH_MAX;
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::Budgets;
 use smt_types::clock::SierpinskiClock;
@@ -228,7 +227,7 @@ impl ShardLedger {
     /// Returns an account at the newest cut.
     #[must_use]
     pub fn cut_account(&self, address: &Address) -> Option<Account> {
-        self.accounts.get(address).copied()
+        self.accounts.cut((*address).into())
     }
 
     /// Returns the adjacent shards with which this shard has ever exchanged credits, in ascending
@@ -335,10 +334,10 @@ impl ShardLedger {
         } else {
             self.past.at(epoch)?
         };
-        let then = |&(address, account)| {
+        let then = |(address, account)| {
             Some((address, changed.remove(&address).unwrap_or(Some(account))?))
         };
-        let mut accounts: Vec<_> = self.accounts.unordered().iter().filter_map(then).collect();
+        let mut accounts: Vec<_> = self.accounts.unordered().filter_map(then).collect();
         // The accounts that remain in `changed` have been deleted since that cut.
         accounts
             .extend(changed.into_iter().filter_map(|(address, account)| Some((address, account?))));
@@ -375,14 +374,13 @@ impl ShardLedger {
         let parts = self.parts();
         self.saved.save(&plan.accounts, &self.trie, writes);
         let mut before = Vec::with_capacity(plan.accounts.len());
-        for changed in plan.accounts.chunks(PREFETCH_MAX) {
-            self.accounts.prefetch(changed.iter().map(|(address, _)| address));
-            before.extend(changed.iter().map(
-                |(address, account)| match account.kept_at(address) {
-                    Some(account) => (*address, self.accounts.insert(*address, account)),
-                    None => (*address, self.accounts.remove(address)),
-                },
-            ));
+        let chunks = plan.accounts.chunks(PREFETCH_MAX).zip(plan.numbers.chunks(PREFETCH_MAX));
+        for (changed, numbers) in chunks {
+            self.prefetch(numbers);
+            before.extend(changed.iter().zip(numbers).map(|(&(address, account), number)| {
+                let kept = account.kept_at(&address);
+                (address, self.accounts.set_cut(Numbered(address, *number), kept))
+            }));
         }
         let channels =
             plan.channels.keys().map(|peer| (*peer, self.channels.get(peer).copied())).collect();
@@ -410,7 +408,7 @@ impl ShardLedger {
         self.channels.extend(plan.channels);
         // A payment is displaced if this replica had applied it, but the cut has made it invalid,
         // for example by voiding its slot.
-        let displaced = self.live.rebase(&self.accounts, &plan.entries);
+        let displaced = self.live.rebase(&mut self.accounts, &plan.entries);
         Snapshot {
             state: self.state_root(),
             supply: self.supply(),
@@ -422,13 +420,18 @@ impl ShardLedger {
 }
 
 impl Ledger for ShardLedger {
-    fn account(&self, address: &Address) -> Option<LiveAccount> {
-        self.live.account(&self.accounts, address)
+    fn standing(&self, account: Numbered) -> Standing {
+        let record = self.accounts.record(account);
+        let cut = record.and_then(|record| record.cut).unwrap_or_default();
+        Standing { live: record.map(|record| record.live), cut_seq: cut.next_seq }
     }
 
-    fn prefetch(&self, addresses: &[Address]) {
-        self.accounts.prefetch(addresses);
-        self.live.prefetch(addresses);
+    fn numbers(&self, addresses: &[Address]) -> Vec<AccountNumber> {
+        self.accounts.numbers(addresses)
+    }
+
+    fn prefetch(&self, numbers: &[AccountNumber]) {
+        self.accounts.prefetch(numbers.iter().copied());
     }
 
     /// Debits the payer of a certified payment in the live state. A payer from another shard has no
@@ -437,17 +440,11 @@ impl Ledger for ShardLedger {
         if !self.shard.contains(&payment.slot.payer) {
             return Err(ApplyError::Unfunded { balance: Amount::ZERO });
         }
-        let transfer = Transfer::new(&payment, self.shard.contains(&payment.payment.payee));
-        self.live.apply(&self.accounts, payment.slot, transfer)
+        self.live.apply(&mut self.accounts, Transfer::new(&payment, self.shard))
     }
 
     fn credit(&mut self, payment: Known<'_>) {
-        let transfer = Transfer::new(&payment, self.shard.contains(&payment.payment.payee));
-        self.live.credit(&self.accounts, payment.slot, transfer);
-    }
-
-    fn cut_seq(&self, payer: &Address) -> Seq {
-        self.accounts.get(payer).map_or(Seq(0), |account| account.next_seq)
+        self.live.credit(&mut self.accounts, Transfer::new(&payment, self.shard));
     }
 
     /// Checks the cut by computing its plan: the changes that it would make. The plan is cached,
@@ -534,6 +531,7 @@ impl Ledger for ShardLedger {
 
     fn drop_live(&mut self) {
         self.live = Live::new(self.limits.fee());
+        self.accounts.reset_live();
     }
 
     fn rules(&self) -> Rules {

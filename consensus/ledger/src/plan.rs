@@ -6,15 +6,14 @@
 //! A cut *passes* a [`Slot`] either with a payment, which then joins the cut, or as a void without
 //! one.
 
-use crate::account::{Account, Accounts};
+use crate::account::{Account, Accounts, PREFETCH_MAX};
 use crate::channels::ChannelPair;
 use crate::history::{Entry, Fate};
 use crate::objects::Objects;
 use smt_consensus::invariant;
 use smt_consensus::planted::{Bug, planted};
-use smt_consensus::ports::{CutError, Joined, Known};
+use smt_consensus::ports::{AccountNumber, CutError, Joined, Known, Numbered};
 use smt_consensus::routes::Routes;
-use smt_consensus::table::PREFETCH_MAX;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Content, Credit, Parcel};
 use smt_types::payment::Memo;
@@ -44,6 +43,8 @@ pub(crate) struct Plan {
     /// The outcomes of all passed slots, both payments and voids, in (payer, seq) order.
     pub(crate) entries: Vec<Entry>,
     pub(crate) accounts: Vec<(Address, Account)>,
+    /// The number of each of `accounts`.
+    pub(crate) numbers: Vec<AccountNumber>,
     /// The new values of the changed channels.
     pub(crate) channels: BTreeMap<ShardAddress, ChannelPair>,
     pub(crate) outgoing: Vec<(ShardAddress, Parcel)>,
@@ -97,10 +98,8 @@ impl Planned {
 
 /// What one payment, void or credit changes at one account.
 struct Change {
-    address: Address,
-    /// The amount added to the balance, which is negative for a debit. In a payer's first change,
-    /// the payer's balance before the cut is added in too, so that its account need not be looked
-    /// up again.
+    account: Numbered,
+    /// The amount added to the balance, which is negative for a debit.
     amount: i128,
     /// The payer's next seq after this change. It is 0 if the change uses no slot, as for a payee
     /// or an object.
@@ -108,8 +107,18 @@ struct Change {
 }
 
 impl Base<'_> {
-    fn account(&self, address: &Address) -> Account {
-        self.accounts.get(address).copied().unwrap_or_default()
+    fn account(&self, account: Numbered) -> Account {
+        self.accounts.cut(account).unwrap_or_default()
+    }
+
+    /// Prefetches the accounts of `changes`, and looks up the numbers that they lack, as those of
+    /// credits do.
+    fn number(&self, changes: &mut [Change]) {
+        self.accounts.prefetch(changes.iter().map(|change| change.account.1));
+        let accounts = changes.iter_mut().map(|change| &mut change.account);
+        let lacking = Vec::from_iter(accounts.filter(|it| it.1 == AccountNumber::default()));
+        let numbers = self.accounts.numbers(&Vec::from_iter(lacking.iter().map(|it| it.0)));
+        lacking.into_iter().zip(numbers).for_each(|(account, number)| account.1 = number);
     }
 
     /// Checks a cut and computes its changes. `sent` has the payments and messages that objects
@@ -159,16 +168,10 @@ impl Base<'_> {
         let outgoing = planner.pack()?;
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
-        let accounts = planner.accounts()?;
+        let Changed { accounts, numbers, gained } = planner.accounts()?;
         check_without_refunds(&accounts, &refused)?;
-        let change =
-            |before: Amount, after: Amount| i128::from(after.0).saturating_sub(before.0.into());
-        let gained: i128 = accounts
-            .iter()
-            .map(|(address, after)| change(self.account(address).balance, after.balance))
-            .sum();
         invariant!(
-            gained == change(self.supply, supply),
+            gained == difference(self.supply, supply),
             "cut {} adds {gained} to the balances, but moves the supply from {} to {supply}",
             value.epoch,
             self.supply
@@ -187,6 +190,7 @@ impl Base<'_> {
             joined,
             entries,
             accounts,
+            numbers,
             channels,
             outgoing,
             for_objects,
@@ -207,19 +211,20 @@ impl Base<'_> {
     ) -> Result<Vec<Passed<'p>>, CutError> {
         let mut slots: Vec<Passed<'p>> = Vec::with_capacity(payments.len());
         let prefetched = payments.chunks(PREFETCH_MAX).flat_map(|payments| {
-            self.accounts.prefetch(payments.iter().map(|known| &known.slot.payer));
+            self.accounts.prefetch(payments.iter().map(|known| known.payer().1));
             payments
         });
-        for (Known { slot, id, payment }, index) in prefetched.copied().zip(0u32..) {
+        for (known, index) in prefetched.zip(0u32..) {
+            let Known { slot, id, payment, .. } = *known;
             if !self.shard.contains(&slot.payer) {
                 // A payer of another shard has no balance here, so its payment cannot be funded.
                 return Err(CutError::Negative(slot.payer));
             }
-            let payer = self.account(&slot.payer);
-            if slot.seq >= payer.next_seq {
-                let Payment { payee, amount, memo, .. } = payment;
-                let joining = Joining { id, index, payee: *payee, amount: *amount, memo };
-                slots.push(Passed { slot, payment: Some(joining), payer });
+            let (payer, next) = (known.payer().1, self.account(known.payer()).next_seq);
+            if slot.seq >= next {
+                let Payment { amount, memo, .. } = payment;
+                let joining = Joining { id, index, payee: known.payee(), amount: *amount, memo };
+                slots.push(Passed { slot, payment: Some(joining), payer, next });
             }
         }
         let tie_breaker =
@@ -243,16 +248,19 @@ impl Base<'_> {
             }
         }
         for slot in value.voids.iter() {
-            let payer = self.account(&slot.payer);
-            if slot.seq < payer.next_seq {
+            let (payer, next) =
+                (AccountNumber::default(), self.account(slot.payer.into()).next_seq);
+            if slot.seq < next {
                 continue;
             }
             // A void slot must belong to this shard, and must not also have a payment or be listed
             // twice.
             let index = slots.binary_search_by_key(slot, |passed| passed.slot);
             match index.err().filter(|_| self.shard.contains(&slot.payer)) {
-                Some(index) => slots.insert(index, Passed { slot: *slot, payment: None, payer }),
-                None => return Err(CutError::Gap { slot: *slot, next: payer.next_seq }),
+                Some(index) => {
+                    slots.insert(index, Passed { slot: *slot, payment: None, payer, next })
+                }
+                None => return Err(CutError::Gap { slot: *slot, next }),
             }
         }
         Ok(slots)
@@ -289,7 +297,7 @@ fn check_without_refunds(
 struct Joining<'p> {
     id: PaymentId,
     index: u32,
-    payee: Address,
+    payee: Numbered,
     amount: Amount,
     memo: &'p Memo,
 }
@@ -299,7 +307,20 @@ struct Joining<'p> {
 struct Passed<'p> {
     slot: Slot,
     payment: Option<Joining<'p>>,
-    payer: Account,
+    payer: AccountNumber,
+    /// The payer's next seq at the previous cut.
+    next: Seq,
+}
+
+/// The accounts that a cut changes, ascending by address, and the money that they gain together.
+struct Changed {
+    accounts: Vec<(Address, Account)>,
+    numbers: Vec<AccountNumber>,
+    gained: i128,
+}
+
+fn difference(before: Amount, after: Amount) -> i128 {
+    i128::from(after.0).saturating_sub(before.0.into())
 }
 
 struct Planner<'a> {
@@ -322,9 +343,9 @@ impl Planner<'_> {
 
     /// Changes a balance without advancing a seq. An amount of 0 is ignored, so that a message
     /// without money creates no account.
-    fn add(&mut self, address: Address, amount: i128) {
+    fn add(&mut self, account: impl Into<Numbered>, amount: i128) {
         if amount != 0 {
-            self.changes.push(Change { address, amount, next_seq: Seq(0) });
+            self.changes.push(Change { account: account.into(), amount, next_seq: Seq(0) });
         }
     }
 
@@ -343,19 +364,18 @@ impl Planner<'_> {
     /// Processes the slots of one payer, which must continue its seqs without a gap. Debits the
     /// payer and credits or sends each payment.
     fn pass(&mut self, slots: &[Passed<'_>]) -> Result<(), CutError> {
-        let Account { mut balance, next_seq: mut next } =
-            slots.first().map(|first| first.payer).unwrap_or_default();
-        for Passed { slot, payment, .. } in slots.iter().copied() {
+        let mut next = slots.first().map(|first| first.next).unwrap_or_default();
+        for Passed { slot, payment, payer, .. } in slots.iter().copied() {
             if slot.seq != next {
                 return Err(CutError::Gap { slot, next });
             }
             next = next.next().ok_or(CutError::Overflow)?;
             let debit =
                 payment.map_or(Ok(0), |joining| self.charge(joining.amount, self.base.fee))?;
-            let amount = i128::from(take(&mut balance).0).saturating_sub(debit);
-            self.changes.push(Change { address: slot.payer, amount, next_seq: next });
+            let (account, amount) = (Numbered(slot.payer, payer), debit.saturating_neg());
+            self.changes.push(Change { account, amount, next_seq: next });
             let Some(Joining { id, payee, amount, memo, .. }) = payment else { continue };
-            if self.base.shard.contains(&payee) && !payee.is_object() {
+            if self.base.shard.contains(&payee.0) && !payee.0.is_object() {
                 self.add(payee, amount.0.into());
             } else {
                 let content = Content::Memo(memo.clone());
@@ -363,7 +383,7 @@ impl Planner<'_> {
                     payer: slot.payer,
                     seq: slot.seq,
                     payment: id,
-                    payee,
+                    payee: payee.0,
                     amount,
                     content,
                 });
@@ -506,33 +526,40 @@ impl Planner<'_> {
         Ok(levels)
     }
 
-    /// Returns the changed accounts after this cut, ascending by address. Only the net change of
-    /// each account is checked, so a payer may spend money that it receives in the same cut.
-    fn accounts(&mut self) -> Result<Vec<(Address, Account)>, CutError> {
+    /// Returns the changed accounts after this cut. Only the net change of each account is checked,
+    /// so a payer may spend money that it receives in the same cut.
+    fn accounts(&mut self) -> Result<Changed, CutError> {
         // Sort by address, so that an error names the same account whatever the order of the
         // payments was.
-        self.changes.sort_unstable_by_key(|change| change.address);
-        let payees = self.changes.iter().filter(|change| change.next_seq == Seq(0));
-        self.base.accounts.prefetch(payees.map(|change| &change.address));
-        let after = |changes: &[Change]| {
-            let address = changes.first().map(|change| change.address).unwrap_or_default();
-            let next_seq = changes.iter().map(|change| change.next_seq).max().unwrap_or_default();
-            let before =
-                if next_seq == Seq(0) { self.base.account(&address) } else { Account::default() };
-            let left = changes
-                .iter()
-                .map(|change| change.amount)
-                .chain([before.balance.0.into()])
-                .sum::<i128>();
-            let fault = if left < 0 { CutError::Negative(address) } else { CutError::Overflow };
-            let balance = u64::try_from(left).map(Amount).map_err(|_| fault)?;
-            Ok((address, Account { balance, next_seq: next_seq.max(before.next_seq) }))
-        };
-        let mut accounts = Vec::with_capacity(self.changes.len());
-        for changes in self.changes.chunk_by(|change, later| change.address == later.address) {
-            accounts.push(after(changes)?);
+        self.changes.sort_unstable_by_key(|change| change.account.0);
+        self.changes.dedup_by(|later, first| {
+            let is_same = later.account.0 == first.account.0;
+            if is_same {
+                first.amount = first.amount.saturating_add(later.amount);
+                first.next_seq = first.next_seq.max(later.next_seq);
+            }
+            is_same
+        });
+        let (base, count) = (self.base, self.changes.len());
+        let (accounts, numbers) = (Vec::with_capacity(count), Vec::with_capacity(count));
+        let mut changed = Changed { accounts, numbers, gained: 0 };
+        for changes in self.changes.chunks_mut(PREFETCH_MAX) {
+            base.number(changes);
+            for Change { account: account @ Numbered(address, number), amount, next_seq } in
+                &*changes
+            {
+                let before = base.account(*account);
+                let left = amount.saturating_add(before.balance.0.into());
+                let fault =
+                    if left < 0 { CutError::Negative(*address) } else { CutError::Overflow };
+                let balance = u64::try_from(left).map(Amount).map_err(|_| fault)?;
+                let next_seq = before.next_seq.max(*next_seq);
+                changed.accounts.push((*address, Account { balance, next_seq }));
+                changed.numbers.push(*number);
+                changed.gained = changed.gained.saturating_add(difference(before.balance, balance));
+            }
         }
-        Ok(accounts)
+        Ok(changed)
     }
 
     /// Returns the sum of all balances after this cut, and checks that it fits in 64 bits. Only

@@ -23,15 +23,16 @@ pub(crate) mod mempool;
 pub(crate) mod receipts;
 pub(crate) mod settle;
 pub(crate) mod shelf;
+pub(crate) mod slots;
 pub(crate) mod thrifty;
 pub(crate) mod voter;
 
+use crate::context::Cx;
 use crate::index::Index;
-use crate::ports::{Known, Ledger, Reader};
+use crate::ports::{AccountNumber, Known, Ledger, Numbered, Reader};
 use crate::stored;
-use crate::table::Table;
 use crate::verify::verified::BatchPayments;
-use smallvec::SmallVec;
+use slots::{Page, Slots};
 use smt_types::batch::Batch;
 use smt_types::report::BatchBits;
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
@@ -54,6 +55,9 @@ pub(crate) struct BatchState {
     pub(crate) batch: Batch,
     pub(crate) ids: Vec<PaymentId>,
     pub(crate) slots: Vec<Slot>,
+    pub(crate) payers: Vec<AccountNumber>,
+    pub(crate) payees: Vec<AccountNumber>,
+    pub(crate) page: Page,
     pub(crate) votes: Certificate,
     /// The payments that have q votes or are in a decided cut.
     pub(crate) certified: Bitmap,
@@ -90,10 +94,15 @@ pub(crate) struct BatchState {
 }
 
 impl BatchState {
-    pub(crate) fn new(now: u64, batch: Batch, payments: BatchPayments) -> BatchState {
+    fn new(cx: &Cx<'_>, batch: Batch, payments: BatchPayments, page: Page) -> BatchState {
         let (count, BatchPayments { ids, slots, .. }) = (batch.header.count, payments);
+        let payers = Vec::from_iter(slots.iter().map(|slot| slot.payer));
+        let payees = Vec::from_iter(batch.payments.iter().map(|signed| signed.payment.payee));
         BatchState {
             votes: Certificate::empty(&batch.header),
+            payees: cx.ledger.numbers(&payees),
+            payers: cx.ledger.numbers(&payers),
+            page,
             batch,
             ids,
             slots,
@@ -108,7 +117,7 @@ impl BatchState {
             voted: false,
             sent: Bitmap::zeros(count),
             returned: false,
-            since: now,
+            since: cx.now,
             opened_at: 0,
             spared: None,
             resent: 0,
@@ -132,7 +141,9 @@ impl BatchState {
 
     pub(crate) fn known(&self, index: u16) -> Option<Known<'_>> {
         let (signed, id, slot) = self.item(index)?;
-        Some(Known { slot, id, payment: &signed.payment })
+        let numbers =
+            [*self.payers.get(usize::from(index))?, *self.payees.get(usize::from(index))?];
+        Some(Known { slot, id, payment: &signed.payment, numbers })
     }
 
     pub(crate) fn item(&self, index: u16) -> Option<(&SignedPayment, PaymentId, Slot)> {
@@ -140,62 +151,14 @@ impl BatchState {
         Some((self.batch.payments.get(index)?, *self.ids.get(index)?, *self.slots.get(index)?))
     }
 
-    pub(crate) fn prefetch(&self, slots: &Table<Slot, SlotState>, ledger: &dyn Ledger) {
-        slots.prefetch_values(&self.slots, SlotState::touch);
-        let both = self.slots.iter().zip(self.batch.payments.iter());
-        let accounts: Vec<[Address; 2]> =
-            both.map(|(slot, signed)| [slot.payer, signed.payment.payee]).collect();
-        ledger.prefetch(accounts.as_flattened());
+    /// Returns whether an executed cut has passed the slot of the payment at `index`.
+    pub(crate) fn is_passed(&self, ledger: &dyn Ledger, index: u16) -> bool {
+        self.known(index).is_some_and(|it| it.slot.seq < ledger.standing(it.payer()).cut_seq)
     }
 
     pub(crate) fn vote_of(&self, digest: Digest, part: &VotePart) -> Vote {
         let header = &self.batch.header;
         part.on(header.committee, header.gateway, header.number, digest)
-    }
-}
-
-/// The state of a slot for which a live batch has a payment.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct SlotState {
-    /// The payment this replica has voted for.
-    pub(crate) lock: Option<PaymentId>,
-    /// The payment that is certified in the window or included in a cut, and its position.
-    pub(crate) certified: Option<PaymentId>,
-    pub(crate) certified_at: Option<Position>,
-    pub(crate) applied: Option<PaymentId>,
-    /// Whether the payee of the applied payment has been credited, on finality or by a cut.
-    pub(crate) credited: bool,
-    /// Whether a cut has passed the slot without a payment.
-    pub(crate) void: bool,
-    /// Whether the slot is *forked*: two different payments are certified there. That happens only
-    /// with more faulty replicas than the committee tolerates. This replica then neither votes for
-    /// nor applies a payment at the slot.
-    pub(crate) forked: bool,
-    /// Every occurrence of this slot in a live batch, as (payment, batch, index) in ascending
-    /// order.
-    pub(crate) positions: SmallVec<[(PaymentId, Digest, u16); 1]>,
-}
-
-impl SlotState {
-    /// Reads fields from all over the struct, so that [`Table::prefetch_values`] loads it into the
-    /// cache.
-    pub(crate) fn touch(&self) -> bool {
-        self.lock.is_some()
-            ^ self.certified.is_some()
-            ^ self.applied.is_some()
-            ^ self.positions.is_empty()
-    }
-
-    pub(crate) fn add_position(&mut self, position: (PaymentId, Digest, u16)) {
-        if let Err(at) = self.positions.binary_search(&position) {
-            self.positions.insert(at, position);
-        }
-    }
-
-    /// Returns whether the live batches and our lock name more than one payment for this slot.
-    pub(crate) fn is_contested(&self) -> bool {
-        let mut ids = self.positions.iter().map(|(id, _, _)| *id).chain(self.lock);
-        ids.next().is_some_and(|first| ids.any(|id| id != first))
     }
 }
 
@@ -220,7 +183,7 @@ pub(crate) struct PendingReceipts {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Certify {
     pub(crate) batches: BTreeMap<Digest, BatchState>,
-    pub(crate) slots: Table<Slot, SlotState>,
+    pub(crate) slots: Slots,
     pub(crate) numbers: BTreeMap<(ReplicaIndex, BatchNumber), Digest>,
     pub(crate) load: BTreeMap<ReplicaIndex, Load>,
     pub(crate) shelf: shelf::Shelf,
@@ -241,7 +204,7 @@ pub(crate) struct Certify {
     pub(crate) unfunded: BTreeSet<Address>,
     /// The payers whose next certified payment this replica should try to apply, because it may
     /// have become applicable.
-    pub(crate) work: VecDeque<Address>,
+    pub(crate) work: VecDeque<Numbered>,
     /// The batches for which this replica may have to sign a new applied record.
     pub(crate) dirty: BTreeSet<Digest>,
     /// The epoch that our applied records carry.
@@ -258,8 +221,8 @@ pub(crate) struct Certify {
 
 impl Certify {
     pub(crate) fn queue_for_apply(&mut self, payer: Address) {
-        if self.work.back() != Some(&payer) {
-            self.work.push_back(payer);
+        if self.work.back().is_none_or(|last| last.0 != payer) {
+            self.work.push_back(payer.into());
         }
     }
 
@@ -300,7 +263,7 @@ impl Certify {
 
     /// Records that payment `id` is applied at `slot`, in every batch that names the slot.
     pub(crate) fn mark_applied(&mut self, slot: &Slot, id: PaymentId) {
-        let entry = self.slots.entry(*slot).or_default();
+        let Some(entry) = self.slots.get_mut(slot) else { return };
         entry.applied = Some(id);
         for (other, digest, index) in &entry.positions {
             let Some(state) = self.batches.get_mut(digest) else { continue };

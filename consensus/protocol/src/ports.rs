@@ -156,6 +156,29 @@ pub trait Reader {
     fn unreadable(&self, row: Unreadable);
 }
 
+/// An account's place in the ledger's memory, with which it is found faster than by its address.
+///
+/// A number is only a hint, and no result depends on it: the ledger checks the address there, and
+/// looks the address up if it differs. So a number may be outdated, or the default, which is none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AccountNumber(pub u32);
+
+impl Default for AccountNumber {
+    fn default() -> Self {
+        AccountNumber(u32::MAX)
+    }
+}
+
+/// An address with the number of its account.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Numbered(pub Address, pub AccountNumber);
+
+impl From<Address> for Numbered {
+    fn from(address: Address) -> Self {
+        Numbered(address, AccountNumber::default())
+    }
+}
+
 /// A payment with its id and slot. These are cached here, because each costs a hash to compute.
 #[derive(Clone, Copy, Debug)]
 pub struct Known<'a> {
@@ -165,11 +188,33 @@ pub struct Known<'a> {
     pub id: PaymentId,
     /// The payment.
     pub payment: &'a Payment,
+    /// The numbers of the payer and of the payee.
+    pub numbers: [AccountNumber; 2],
+}
+
+impl Known<'_> {
+    /// Returns the payer.
+    #[must_use]
+    pub fn payer(&self) -> Numbered {
+        Numbered(self.slot.payer, self.numbers[0])
+    }
+
+    /// Returns the payee.
+    #[must_use]
+    pub fn payee(&self) -> Numbered {
+        Numbered(self.payment.payee, self.numbers[1])
+    }
+}
+
+impl<'a> From<&'a Payment> for Known<'a> {
+    fn from(payment: &'a Payment) -> Self {
+        Known { slot: payment.slot(), id: payment.id(), payment, numbers: Default::default() }
+    }
 }
 
 impl<'a> From<&'a SignedPayment> for Known<'a> {
     fn from(signed: &'a SignedPayment) -> Self {
-        Known { slot: signed.payment.slot(), id: signed.payment.id(), payment: &signed.payment }
+        Known::from(&signed.payment)
     }
 }
 
@@ -232,6 +277,15 @@ impl From<smt_types::proof::Account> for LiveAccount {
     fn from(account: smt_types::proof::Account) -> Self {
         LiveAccount { balance: account.balance, next_seq: account.next_seq }
     }
+}
+
+/// What the ledger knows of an address.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Standing {
+    /// The live account, or `None` if the address has never been paid.
+    pub live: Option<LiveAccount>,
+    /// The next seq as of the newest cut.
+    pub cut_seq: Seq,
 }
 
 /// A payment that a cut has newly included.
@@ -455,12 +509,28 @@ pub enum CutError {
 /// A shard's balances and objects. The ledger holds their state at the newest cut in the trie, and
 /// the live state, which is ahead of that, in memory.
 pub trait Ledger {
-    /// Returns the live account, or `None` if the address has never been paid.
-    fn account(&self, address: &Address) -> Option<LiveAccount>;
+    /// Returns what the ledger knows of an address.
+    fn standing(&self, account: Numbered) -> Standing;
 
-    /// Hints that these accounts are about to be used, as in
-    /// [`Table::prefetch`](crate::table::Table::prefetch).
-    fn prefetch(&self, addresses: &[Address]);
+    /// Returns the live account, or `None` if the address has never been paid.
+    fn account(&self, address: &Address) -> Option<LiveAccount> {
+        self.standing((*address).into()).live
+    }
+
+    /// Returns the payer's next seq as of the newest cut.
+    fn cut_seq(&self, payer: &Address) -> Seq {
+        self.standing((*payer).into()).cut_seq
+    }
+
+    /// Returns the numbers of accounts, and prefetches them. An address without an account gets
+    /// none, so strangers cannot fill the ledger's memory.
+    fn numbers(&self, addresses: &[Address]) -> Vec<AccountNumber>;
+
+    /// Loads accounts into the processor's cache, ahead of their use.
+    ///
+    /// Most of the cost of a look-up is its cache miss. Look-ups amid other work wait for their
+    /// misses one at a time, while a tight loop waits for several at once.
+    fn prefetch(&self, numbers: &[AccountNumber]);
 
     /// Applies a certified payment to the live state by debiting the payer. The payee is credited
     /// later, by [`Ledger::credit`].
@@ -474,9 +544,6 @@ pub trait Ledger {
     /// Call it once per payment, and never for one that is in a cut, because the cut has credited
     /// it.
     fn credit(&mut self, payment: Known<'_>);
-
-    /// Returns the payer's next seq as of the newest cut.
-    fn cut_seq(&self, payer: &Address) -> Seq;
 
     /// Checks whether a cut of `payments` and `credits` can follow the newest cut, without changing
     /// the state. The ledger may cache its work for [`Ledger::begin_cut`], because the same value

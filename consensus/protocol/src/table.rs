@@ -8,10 +8,6 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-/// The maximum number of keys to prefetch at a time, so that their entries are still in the
-/// processor's cache when they are used.
-pub const PREFETCH_MAX: usize = 512;
-
 /// Returns the capacity that a collection keeps after a cut, given its length `len` at that cut.
 ///
 /// A collection that never shrinks keeps the memory of its largest burst. Twice the length is
@@ -61,33 +57,6 @@ impl<K: Eq + Hash, V> Table<K, V> {
         K: Borrow<Q>,
     {
         self.0.contains_key(key)
-    }
-
-    /// Loads the entries of `keys` into the processor's cache, ahead of their use.
-    ///
-    /// In a large table, most of the cost of a look-up is its cache miss. Look-ups amid other work
-    /// wait for their misses one at a time. In this tight loop, the processor waits for several
-    /// misses at once.
-    pub fn prefetch<'a>(&self, keys: impl IntoIterator<Item = &'a K>)
-    where
-        K: 'a,
-    {
-        self.prefetch_values(keys, |_| true);
-    }
-
-    /// Works like `prefetch`, but for values that are larger than a cache line. `touch` should read
-    /// a field in each cache line of a value. Its result only keeps the compiler from removing the
-    /// reads.
-    pub fn prefetch_values<'a>(
-        &self,
-        keys: impl IntoIterator<Item = &'a K>,
-        touch: impl Fn(&V) -> bool,
-    ) where
-        K: 'a,
-    {
-        std::hint::black_box(
-            keys.into_iter().filter(|key| self.0.get(*key).is_some_and(&touch)).count(),
-        );
     }
 
     /// Returns the entry of `key`, with or without a value.

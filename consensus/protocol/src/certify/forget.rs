@@ -7,12 +7,11 @@
 //! live batches are retransmitted. That wait is limited too, since a replica may be down for a long
 //! time.
 
-use super::{BatchState, Certify, SlotState};
+use super::{BatchState, Certify};
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::stored::{self, StoredBatch};
-use crate::table::capacity_after_cut;
 use crate::verify::verified::BatchPayments;
 use smt_types::batch::Batch;
 use smt_types::vote::{Certificate, Vote};
@@ -33,9 +32,9 @@ impl Certify {
             if state.decided.is_full() {
                 state.passed.join(&state.decided);
             } else {
-                state.passed = Bitmap::from_fn(state.count(), |index| {
-                    state.slots.get(usize::from(index)).is_some_and(|slot| cx.is_passed(slot))
-                });
+                cx.ledger.prefetch(&state.payers);
+                state.passed =
+                    Bitmap::from_fn(state.count(), |index| state.is_passed(cx.ledger, index));
             }
         }
     }
@@ -67,7 +66,7 @@ impl Certify {
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, has_prepared: bool) {
         // Eviction runs about once per epoch, so the table now holds a whole epoch's slots. If it
         // shrank afterwards, it would have to grow again in every epoch.
-        self.slots.shrink_to(capacity_after_cut(self.slots.len()));
+        self.slots.shrink();
         self.mempool.shrink();
         // The batches that only await applied records are evicted too if they take too much room.
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
@@ -110,18 +109,20 @@ impl Certify {
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
         self.locks.store(cx, &state);
-        self.slots.prefetch_values(&state.slots, SlotState::touch);
         for (index, (slot, id)) in (0u16..).zip(state.slots.iter().zip(&state.ids)) {
             let Some(entry) = self.slots.get_mut(slot) else { continue };
             entry.positions.retain(|other| *other != (*id, digest, index));
             entry.certified_at = entry.certified_at.filter(|(other, _)| *other != digest);
-            if entry.positions.is_empty() {
-                self.slots.remove(slot);
-            }
+            // Another batch that names the slot takes its state over.
+            let cell =
+                |(_, other, index): &(_, _, u16)| Some((self.batches.get(other)?.page, *index));
+            let other = entry.positions.iter().find_map(cell);
+            self.slots.move_to(slot, other);
             if !state.passed.get(index) {
                 self.reopen(cx, slot, id, header.gateway == cx.me().replica);
             }
         }
+        self.slots.remove_page(state.page);
         let vote = state.votes.by(cx.me().replica).map(|part| state.vote_of(digest, part));
         evict(cx, (state.batch.into(), vote), state.votes, &state.decided, decided);
     }

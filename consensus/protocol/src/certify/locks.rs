@@ -121,7 +121,9 @@ impl Certify {
         let Some(state) = self.batches.get_mut(digest).filter(|_| !bits.is_empty()) else { return };
         state.locked.join(bits);
         for (_, id, slot) in bits.iter().filter_map(|index| state.item(index)) {
-            self.slots.entry(slot).or_default().lock = Some(id);
+            if let Some(entry) = self.slots.get_mut(&slot) {
+                entry.lock = Some(id);
+            }
         }
         cx.arm(cx.id.jitter(digest, cx.wait_us(Wait::Lock)), Timer::Locks(*digest));
     }

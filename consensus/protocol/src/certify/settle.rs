@@ -3,18 +3,18 @@
 //!
 //! Certificates and applied records can arrive before their batch.
 
-use super::{BatchState, Certify, SlotState};
+use super::{BatchState, Certify};
 use crate::context::Cx;
 use crate::effect::{Event, Ignored, Stage};
 use crate::fetch::Fetcher;
 use crate::planted::{Bug, planted};
-use crate::ports::ApplyError;
+use crate::ports::{ApplyError, Known, Numbered};
 use crate::{invariant, stored};
 use smallvec::SmallVec;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::vote::{Applied, Certificate, Vote};
-use smt_types::{Address, Bitmap, Digest, Epoch, PaymentId, Signature, Slot};
+use smt_types::{Bitmap, Digest, Epoch, PaymentId, Signature, Slot};
 use std::collections::BTreeMap;
 
 impl Certify {
@@ -119,13 +119,12 @@ impl Certify {
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
         let Some(state) = batches.get(&digest) else { return };
-        if state.since < cx.now {
-            state.prefetch(slots, cx.ledger);
-        }
+        cx.ledger.prefetch(&state.payees);
+        cx.ledger.prefetch(&state.payers);
         let (mut payments, mut forks) = (Vec::with_capacity(state.slots.len()), Vec::new());
         for index in fresh.iter() {
-            let Some((_, id, slot)) = state.item(index) else { continue };
-            let entry = slots.entry(slot).or_default();
+            let Some(known @ Known { slot, id, .. }) = state.known(index) else { continue };
+            let Some(entry) = slots.get_mut(&slot) else { continue };
             match entry.certified {
                 None => (entry.certified, entry.certified_at) = (Some(id), Some((digest, index))),
                 Some(other) if other == id => {
@@ -139,8 +138,8 @@ impl Certify {
                     continue;
                 }
             }
-            if work.back() != Some(&slot.payer) {
-                work.push_back(slot.payer);
+            if work.back().is_none_or(|last| last.0 != slot.payer) {
+                work.push_back(known.payer());
             }
             payments.push((id, index));
         }
@@ -165,7 +164,7 @@ impl Certify {
         loop {
             while let Some(payer) = self.work.pop_front() {
                 while self.apply_next(cx, payer) {}
-                self.line_up(cx, payer);
+                self.line_up(cx, payer.0);
             }
             if self.dirty.is_empty() {
                 return;
@@ -177,8 +176,8 @@ impl Certify {
     }
 
     /// Applies the payer's next payment if it is certified and funded, and returns whether it did.
-    fn apply_next(&mut self, cx: &mut Cx<'_>, payer: Address) -> bool {
-        let live = cx.ledger.account(&payer).unwrap_or_default();
+    fn apply_next(&mut self, cx: &mut Cx<'_>, account: Numbered) -> bool {
+        let (payer, live) = (account.0, cx.ledger.standing(account).live.unwrap_or_default());
         let slot = Slot { payer, seq: live.next_seq };
         let Some(entry) = self.slots.get(&slot) else { return false };
         let Some(id) = entry.certified.filter(|_| !entry.forked && entry.applied.is_none()) else {
@@ -379,10 +378,7 @@ impl Certify {
         state.finals.join(&fresh);
         let credited = fresh.both(&state.applied_here);
         if !credited.is_empty() {
-            self.slots.prefetch_values(&state.slots, SlotState::touch);
-            cx.ledger.prefetch(
-                &state.batch.payments.iter().map(|signed| signed.payment.payee).collect::<Vec<_>>(),
-            );
+            cx.ledger.prefetch(&state.payees);
         }
         let mut by_epoch: BTreeMap<Epoch, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for index in fresh.iter() {

@@ -123,7 +123,8 @@ impl Certify {
             let Shelved { excerpt, payments, .. } = shelved?;
             let at = excerpt.position(index)?;
             let payment = &excerpt.selected.get(at)?.payment;
-            Some(Known { slot: *payments.slots.get(at)?, id: *payments.ids.get(at)?, payment })
+            let (slot, id) = (*payments.slots.get(at)?, *payments.ids.get(at)?);
+            Some(Known { slot, id, payment, numbers: Default::default() })
         };
         entry.bits.iter().filter_map(move |index| {
             Some((index, live.map_or_else(|| from_shelf(index), |state| state.known(index))?))

@@ -258,19 +258,19 @@ impl Certify {
         let load = self.load.entry(header.gateway).or_default();
         load.batches = load.batches.saturating_add(1);
         load.payments = load.payments.saturating_add(usize::from(header.count));
-        let mut state = BatchState::new(cx.now, batch, payments);
-        state.prefetch(&self.slots, cx.ledger);
+        let page = self.slots.add_page(&payments.slots);
+        let mut state = BatchState::new(cx, batch, payments, page);
         let mut contested = Vec::new();
         for index in 0..state.count() {
             let Some((_, id, slot)) = state.item(index) else { continue };
             // A payment applied through another batch, or in a cut, counts as applied in this one
             // too.
-            let passed = cx.is_passed(&slot);
+            let passed = state.is_passed(cx.ledger, index);
             let joined = if passed { self.index.joined(cx.reader, &id) } else { None };
             if passed {
                 state.passed.set(index);
             }
-            let entry = self.slots.entry(slot).or_default();
+            let Some(entry) = self.slots.get_mut(&slot) else { continue };
             if let Some(locked) = self.locks.stored_payment(cx.reader, &slot) {
                 entry.lock = Some(locked.payment.id());
             }
@@ -383,19 +383,18 @@ impl Certify {
         let mut accepted: Table<(Address, RequestId), ()> = Table::new();
         accepted.reserve(state.slots.len());
         for index in 0..state.count() {
-            let Some((payment, id, slot)) = state.item(index) else { continue };
+            let Some(known @ Known { slot, payment, .. }) = state.known(index) else { continue };
             let before = runs.get(&slot.payer).copied().unwrap_or_else(|| {
-                let live = cx.ledger.account(&slot.payer).unwrap_or_default();
+                let live = cx.ledger.standing(known.payer()).live.unwrap_or_default();
                 (live.next_seq, live.balance)
             });
-            let payment = &payment.payment;
             let used = payment.used_id();
             // Never vote for a payer's second payment with one id (rule "once" in protocol.md).
             let is_spent = || {
                 [used, used.revoked()].iter().any(|id| accepted.contains_key(&(slot.payer, *id)))
                     || self.index.requests.refuses(cx, &slot.payer, payment).is_some()
             };
-            match self.judge_payment(cx, Known { slot, id, payment }, before) {
+            match self.judge_payment(cx, known, before) {
                 Ok(_) if is_spent() => advice.push((index, VoteRefusal::SpentId)),
                 Ok(after) => {
                     if !used.is_nil() && !planted(Bug::IgnoreIdsInBatch) {
@@ -418,7 +417,7 @@ impl Certify {
     fn judge_payment(
         &self,
         cx: &Cx<'_>,
-        Known { slot, id, payment }: Known<'_>,
+        Known { slot, id, payment, .. }: Known<'_>,
         (next, balance): (Seq, Amount),
     ) -> Result<(Seq, Amount), VoteRefusal> {
         let network = &cx.id.network;

@@ -8,14 +8,13 @@
 //! `Replica::step`, and payments proceed in between.
 
 use super::{OPEN_HEADERS_MAX, OpenHeader};
-use crate::certify::{Certify, Position, SlotState};
+use crate::certify::{Certify, Position};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::UnindexedCut;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Joined, JoinedPayment, Known};
-use crate::table::PREFETCH_MAX;
 use crate::{invariant, stored};
 use smt_types::credit::Credit;
 use smt_types::cut::{Decision, Phase};
@@ -277,24 +276,23 @@ impl Parts {
 
 impl Certify {
     fn close_slots(&mut self, cx: &mut Cx<'_>, unindexed: &UnindexedCut) {
-        for payments in unindexed.payments().chunks(PREFETCH_MAX) {
-            self.slots
-                .prefetch_values(payments.iter().map(|payment| &payment.slot), SlotState::touch);
-            for JoinedPayment { slot, id, payee, .. } in payments {
-                // The money may fund a payment of the payee that we have voted for and must retry.
-                self.locks.wake_if_sleeping(cx, *payee);
-                // The slot has no state if the payment was only on the shelf.
-                if let Some(entry) = self.slots.get_mut(slot) {
-                    entry.certified.get_or_insert(*id);
-                    entry.credited = true;
-                    if entry.applied == Some(*id) {
-                        continue;
-                    }
-                    self.mark_applied(slot, *id);
+        // Go through the payments batch by batch, because that is their order in memory.
+        let mut payments = Vec::from_iter(unindexed.payments().iter().map(|it| (it.position, it)));
+        payments.sort_unstable_by_key(|(position, _)| *position);
+        for (_, JoinedPayment { slot, id, payee, .. }) in payments {
+            // The money may fund a payment of the payee that we have voted for and must retry.
+            self.locks.wake_if_sleeping(cx, *payee);
+            // The slot has no state if the payment was only on the shelf.
+            if let Some(entry) = self.slots.get_mut(slot) {
+                entry.certified.get_or_insert(*id);
+                entry.credited = true;
+                if entry.applied == Some(*id) {
+                    continue;
                 }
-                self.remove_from_mempool(cx, slot, id);
-                self.queue_for_apply(slot.payer);
+                self.mark_applied(slot, *id);
             }
+            self.remove_from_mempool(cx, slot, id);
+            self.queue_for_apply(slot.payer);
         }
     }
 

@@ -275,9 +275,9 @@ impl Core {
                 self.apply_input(Input::Message(from, message), effects)
             }),
             Job::Submit(calls) => {
-                self.replica
-                    .ledger()
-                    .prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
+                // Looking all payers up at once loads their accounts into the processor's cache.
+                let payers = Vec::from_iter(calls.iter().flat_map(Checked::payers));
+                self.replica.ledger().numbers(&payers);
                 for call in calls {
                     for (token, payment) in self.replies.open(call) {
                         self.apply_input(Input::Submit(token, payment), effects);

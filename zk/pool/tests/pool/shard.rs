@@ -131,11 +131,7 @@ impl Shard {
             ..Payment::new(NETWORK, public, Seq(seq), payee, Amount(amount))
         };
         let payments: Vec<Payment> = (first..first + count).map(payment).collect();
-        let known = payments.iter().map(|payment| Known {
-            slot: payment.slot(),
-            id: payment.id(),
-            payment,
-        });
+        let known = payments.iter().map(Known::from);
         self.cut(&known.collect::<Vec<_>>());
     }
 
