@@ -39,7 +39,7 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Returns settings for a trie of a few hundred keys: one partition, and no threads or huge
+    /// Returns settings for a small or short-lived trie: one partition, and no threads or huge
     /// pages.
     pub fn small(root_depth: u8) -> Self {
         Self { root_depth, partition_trits: 0, parallel: Parallel::Never, huge_pages: false }

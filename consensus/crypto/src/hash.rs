@@ -6,6 +6,10 @@
 //! trie does not use these domains: it hashes nodes of 128 bytes with tags of its own (see
 //! `smt-trie`).
 
+mod many;
+
+pub use many::{hash_each, keyed_hash_each};
+
 use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
@@ -237,16 +241,17 @@ pub fn hash(domain: Domain, bytes: &[u8]) -> Digest {
 #[must_use]
 #[inline]
 pub fn hasher(domain: Domain) -> blake3::Hasher {
+    blake3::Hasher::new_from_context_key(&context_key(domain))
+}
+
+#[inline]
+fn context_key(domain: Domain) -> ContextKey {
     // Deriving a context key costs two compressions, and processing a payment hashes many short
     // strings in a few domains.
     static KEYS: LazyLock<Vec<ContextKey>> = LazyLock::new(|| {
         Domain::ALL.iter().map(|domain| hash_derive_key_context(domain.context())).collect()
     });
-    let key = KEYS
-        .get(domain as usize)
-        .copied()
-        .unwrap_or_else(|| hash_derive_key_context(domain.context()));
-    blake3::Hasher::new_from_context_key(&key)
+    KEYS.get(domain as usize).copied().unwrap_or_else(|| hash_derive_key_context(domain.context()))
 }
 
 /// Hashes the canonical form of `value` in `domain`.

@@ -45,7 +45,7 @@ impl Execution {
         slice: usize,
     ) -> Execution {
         let records = objects.operations.len().saturating_add(credits.len());
-        let transactions = Transactions::none(epoch, plan.entries.len().saturating_add(records));
+        let transactions = Transactions::none(epoch);
         let all = plan.accounts.len().max(plan.entries.len()).max(records).max(1);
         // A payee's new balance may be entered in an earlier slice than its payer's, so the sum of
         // balances in the trie can rise temporarily. It never exceeds the old supply plus the new

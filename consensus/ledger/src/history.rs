@@ -30,7 +30,7 @@ use smt_trie::{
     History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, PROOF_BYTES_MAX, Settings, Trie,
 };
 pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError};
-use smt_types::proof::{RECORD_LEAF, StateParts, slot_key};
+use smt_types::proof::{RECORD_LEAF, StateParts, slot_key, slot_keys};
 use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
 
 smt_consensus::declare_rows! {
@@ -40,10 +40,6 @@ smt_consensus::declare_rows! {
     /// replica has executed the cut. Pruning deletes a row together with the cut's votes.
     pub PARTS in Parts: Epoch => (StateParts, Option<TransactionsRoot>);
 }
-
-/// The number of transactions from which an epoch's trie is split into partitions that can be
-/// hashed in parallel. For smaller epochs, that is not worth the overhead.
-const LARGE_EPOCH: usize = 4096;
 
 /// The outcome of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,22 +80,21 @@ impl Transactions {
     /// than 2^32 − 1 entries.
     #[must_use]
     pub fn new(epoch: Epoch, entries: &[Entry]) -> Option<Transactions> {
-        let mut transactions = Transactions::none(epoch, entries.len());
+        let mut transactions = Transactions::none(epoch);
         transactions.add(entries)?;
         Some(transactions)
     }
 
-    pub(crate) fn none(epoch: Epoch, expected: usize) -> Transactions {
-        let settings =
-            if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
-        Transactions { epoch, count: 0, trie: Trie::with_settings(settings) }
+    pub(crate) fn none(epoch: Epoch) -> Transactions {
+        // Each partition would reserve fresh pages in every epoch.
+        Transactions { epoch, count: 0, trie: Trie::with_settings(Settings::small(0)) }
     }
 
     pub(crate) fn add<'a>(&mut self, entries: impl IntoIterator<Item = &'a Entry>) -> Option<()> {
-        let leaf = |entry: &Entry| {
-            (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }))
-        };
-        let leaves: Vec<_> = entries.into_iter().map(leaf).collect();
+        let leaf =
+            |entry: &Entry| (entry.slot, Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }));
+        let (slots, leaves): (Vec<_>, Vec<_>) = entries.into_iter().map(leaf).unzip();
+        let leaves = Vec::from_iter(slot_keys(&slots).zip(leaves));
         self.add_leaves(&leaves, leaves.len())
     }
 

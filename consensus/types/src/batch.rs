@@ -70,9 +70,14 @@ impl Batch {
     pub fn is_consistent(&self) -> bool {
         !self.payments.is_empty()
             && usize::from(self.header.count) == self.payments.len()
-            && root(&self.payments.iter().map(SignedPayment::leaf).collect::<Vec<_>>())
-                == self.header.root
+            && root(&leaves(&self.payments)) == self.header.root
     }
+}
+
+/// Returns the [leaf](SignedPayment::leaf) of each payment.
+#[must_use]
+pub fn leaves(payments: &[SignedPayment]) -> Vec<Digest> {
+    hash::hash_each(Domain::BatchLeaf, payments)
 }
 
 /// Computes the root of the binary Merkle tree over `leaves`. Neighbours are paired level by level,
@@ -82,18 +87,10 @@ impl Batch {
 pub fn root(leaves: &[Digest]) -> Digest {
     let mut level = leaves.to_vec();
     while level.len() > 1 {
-        level = level.chunks(2).map(parent).collect();
+        let (pairs, unpaired) = level.as_chunks::<2>();
+        level = [&hash::hash_each(Domain::BatchNode, pairs), unpaired].concat();
     }
     level.first().copied().unwrap_or(Digest::ZERO)
-}
-
-/// Returns the parent of two neighbouring nodes. An unpaired node is its own parent.
-fn parent(pair: &[Digest]) -> Digest {
-    match pair {
-        [left, right] => node(left, right),
-        [single] => *single,
-        _ => Digest::ZERO,
-    }
 }
 
 fn node(left: &Digest, right: &Digest) -> Digest {

@@ -283,6 +283,17 @@ impl Payment {
     }
 }
 
+/// Returns the [id](Payment::id) and the [slot](Payment::slot) of each payment.
+#[must_use]
+pub fn ids_and_slots(payments: &[SignedPayment]) -> (Vec<PaymentId>, Vec<Slot>) {
+    let payments = payments.iter().map(|signed| &signed.payment);
+    let ids = hash::hash_each(Domain::Payment, payments.clone());
+    let payers = hash::hash_each(Domain::Address, payments.clone().map(|payment| payment.payer));
+    let slot =
+        |(payer, payment): (Digest, &Payment)| Slot { payer: Address(payer.0), seq: payment.seq };
+    (ids.into_iter().map(PaymentId).collect(), payers.into_iter().zip(payments).map(slot).collect())
+}
+
 /// A payment with its payer's signature over the payment id.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct SignedPayment {

@@ -20,7 +20,9 @@ pub use record::{
     Authority, HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, RECORD_LEAF,
     RanOperation, Record,
 };
-pub use seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
+pub use seq::{
+    Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key, slot_keys,
+};
 pub use state::{ACCOUNT_BYTES, Account, StateParts};
 
 pub(crate) use record::read_outcome;

@@ -64,8 +64,7 @@ pub(crate) struct BatchPayments {
 
 impl BatchPayments {
     pub(crate) fn of(payments: &[SignedPayment]) -> BatchPayments {
-        let (ids, slots) =
-            payments.iter().map(|signed| (signed.payment.id(), signed.payment.slot())).unzip();
+        let (ids, slots) = smt_types::payment::ids_and_slots(payments);
         BatchPayments { ids, slots, are_verified: false }
     }
 }

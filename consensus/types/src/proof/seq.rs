@@ -131,3 +131,8 @@ impl SeqProof {
 pub fn slot_key(slot: &Slot) -> Key {
     hash::hash_of(Domain::TransactionKey, slot).0
 }
+
+/// Returns the [`slot_key`] of each slot.
+pub fn slot_keys(slots: &[Slot]) -> impl Iterator<Item = Key> {
+    hash::hash_each(Domain::TransactionKey, slots).into_iter().map(|key| key.0)
+}

@@ -7,6 +7,7 @@
 
 use rayon::prelude::*;
 use smt_types::crypto::Field;
+use smt_types::hash::keyed_hash_each;
 use smt_types::{Checker, Digest, JubPublicKey, JubSignature, PublicKey, Signature};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -14,9 +15,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// that can be waiting for a cut.
 const CAPACITY: usize = 1 << 18;
 
-/// Minimum number of signatures per part when verification is split over several CPU cores. Smaller
-/// parts would cost more per signature.
-const PART_MIN: usize = 384;
+/// Minimum number of signatures per part when verification is split over several CPU cores. One
+/// batch stays whole: halves cost more per signature, and rayon's threads spin after their work.
+const PART_MIN: usize = 1_024;
 
 type Item = (PublicKey, Digest, Signature);
 
@@ -56,11 +57,7 @@ impl<C: Checker> SignatureCache<C> {
         };
         let mut parts = [*key, *signed, [0; 32], [0; 32]];
         parts[2..].as_flattened_mut().copy_from_slice(signature);
-        let hash = blake3::keyed_hash(secret, parts.as_flattened());
-        // A fingerprint is never 0, which stands for an empty entry.
-        hash.as_bytes()
-            .first_chunk()
-            .map_or(1, |fingerprint| u128::from_le_bytes(*fingerprint).max(1))
+        shorten(blake3::keyed_hash(secret, parts.as_flattened()).as_bytes())
     }
 
     fn known(&self) -> MutexGuard<'_, Box<[u128]>> {
@@ -89,10 +86,9 @@ impl<C: Checker> SignatureCache<C> {
     }
 
     fn check_new(&self, items: &[Item], check: impl Fn(&[Item]) -> Vec<bool> + Sync) -> Vec<bool> {
-        let fingerprint = |(key, digest, signature): &Item| {
-            self.fingerprint(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0)
-        };
-        let fingerprints: Vec<u128> = items.iter().map(fingerprint).collect();
+        let [secret, _] = &self.keys;
+        let hashes = keyed_hash_each(secret, items);
+        let fingerprints = Vec::from_iter(hashes.iter().map(|hash| shorten(&hash.0)));
         let mut valid: Vec<bool> = {
             let known = self.known();
             fingerprints.iter().map(|fingerprint| contains(&known, *fingerprint)).collect()
@@ -118,6 +114,11 @@ impl<C: Checker> SignatureCache<C> {
         }
         valid
     }
+}
+
+/// Returns the fingerprint with this hash. It is never 0, which stands for an empty entry.
+fn shorten(hash: &[u8; 32]) -> u128 {
+    hash.first_chunk().map_or(1, |half| u128::from_le_bytes(*half).max(1))
 }
 
 fn cache_index(fingerprint: u128) -> Option<usize> {

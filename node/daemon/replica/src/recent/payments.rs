@@ -8,8 +8,9 @@
 use super::steps::Steps;
 use smt_api::schema::LISTED_MAX;
 use smt_base::latency::Latencies;
+use smt_consensus::table::Table;
 use smt_types::{Digest, PaymentId};
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 /// Maximum number of payments in each of the two maps in `RecentPayments::timers`. A full map takes
@@ -53,7 +54,7 @@ enum Timer {
 pub struct RecentPayments {
     /// The current and the previous generation of timers, keyed by [`key`]. When the current
     /// generation is full, it replaces the previous generation, which bounds the memory.
-    timers: [HashMap<u64, Timer>; 2],
+    timers: [Table<u64, Timer>; 2],
     newest: VecDeque<FinalPayment>,
     steps: Steps<PaymentStep>,
     /// The times to `final` of all payments that were submitted here.
