@@ -11,8 +11,7 @@ use std::collections::VecDeque;
 /// The limit after a start. Even a slow shard finishes so many payments before its next cut.
 const INITIAL: u64 = 256;
 
-/// The lowest limit. With fewer payments, a batch's signatures and syncs would cost more than they
-/// do.
+/// The lowest limit. A smaller batch would spend more on its votes and syncs than on its payments.
 const MIN: u64 = 64;
 
 /// A batch stops counting after this many targets, because it may never become final.

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// How long one payment or task may stay open if it has arisen late.
+/// Work that has been open for no longer than this counts as new, and not as stuck.
 const FRESH_US: u64 = 10_000_000;
 
 impl World {

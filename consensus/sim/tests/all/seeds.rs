@@ -29,8 +29,7 @@ fn twelve_seeds_with_a_restart_pass() {
 /// one entry each.
 #[test]
 fn a_replica_does_not_keep_asking_for_an_entry_that_its_cut_has_passed() {
-    let outcome = simulate(117, Options { seconds: 12, restart: true, ..Options::default() });
-    assert_eq!(outcome.verdict, Verdict::Passed);
+    passes(117, Options { seconds: 12, restart: true, ..Options::default() });
 }
 
 #[test]
@@ -158,6 +157,10 @@ fn two_hundred_seeds_pass() {
     seeds_pass(200);
 }
 
+fn passes(seed: u64, options: Options) {
+    assert_eq!(simulate(seed, options).verdict, Verdict::Passed, "{}", options.command(seed));
+}
+
 fn sweep_from_zero(count: u64, options: Options) -> Totals {
     sweep_from(0, count, options)
 }
@@ -223,53 +226,46 @@ fn run_twice(seed: u64) {
 fn seeds_that_failed_once_pass() {
     let options = Options { seats: Some(false), ..Options::default() };
     for seed in [206, 1676, 1831] {
-        let outcome = simulate(seed, options);
-        assert_eq!(outcome.verdict, Verdict::Passed, "seed {seed}");
+        passes(seed, options);
     }
     // After a change of seats and a restart, a gateway gave the stamp of its last batch in the old
     // committee again.
     for seed in [2482, 2507] {
-        assert_eq!(simulate(seed, Options::default()).verdict, Verdict::Passed, "seed {seed}");
+        passes(seed, Options::default());
     }
     // Votes that a crash kept from leaving, behind certificates that a report spoke for: the watch
     // did not count them.
     let nine_shards = Options { level: Some(2), ..options };
-    assert_eq!(simulate(2334, nine_shards).verdict, Verdict::Passed);
+    passes(2334, nine_shards);
     // The two survivors of a triad needed an entry that was made while the clocks were ahead.
-    assert_eq!(
-        simulate(1862, Options { small: true, ..Options::default() }).verdict,
-        Verdict::Passed
-    );
+    passes(1862, Options { small: true, ..Options::default() });
     // The reports were stamped above a batch that was made while the clocks were ahead. The value
     // left that batch out as a copy, so its own stamp seemed to be too far ahead.
     let short = Options { small: true, seats: Some(true), seconds: 15, ..Options::default() };
-    assert_eq!(simulate(284, short).verdict, Verdict::Passed);
+    passes(284, short);
     // A liar got two more payments certified every two seconds, so one was always open.
     let dripping = Options { small: true, fetch: true, ..Options::default() };
-    assert_eq!(simulate(9_528_008, dripping).verdict, Verdict::Passed);
+    passes(9_528_008, dripping);
 }
 
 /// A shard whose clocks have leapt ahead also has a dead proposer, so half a minute of a program's
 /// timers takes three times as long.
 #[test]
 fn the_timers_of_a_shard_that_is_ahead_end_by_its_own_time() {
-    let outcome = simulate(9_211_021, Options { small: true, fetch: true, ..Options::default() });
-    assert_eq!(outcome.verdict, Verdict::Passed);
+    passes(9_211_021, Options { small: true, fetch: true, ..Options::default() });
 }
 
 /// The club has gas for more than a minute, because its timer runs only about once a second.
 #[test]
 fn a_timer_without_an_end_runs_until_its_gas_is_gone() {
-    let outcome = simulate(9_417_005, Options { small: true, ids: true, ..Options::default() });
-    assert_eq!(outcome.verdict, Verdict::Passed);
+    passes(9_417_005, Options { small: true, ids: true, ..Options::default() });
 }
 
 /// The replaced seat learns of the hand-over before it executes the closing cut, so its old key signs
 /// no late record. A liar withholds its own.
 #[test]
 fn a_payment_of_a_closing_cut_gets_a_history_receipt_beside_a_liar() {
-    let outcome = simulate(9_453_022, Options { small: true, ids: true, ..Options::default() });
-    assert_eq!(outcome.verdict, Verdict::Passed);
+    passes(9_453_022, Options { small: true, ids: true, ..Options::default() });
 }
 
 /// A liar withholds its header signatures while cuts go on, so the newest cut can never be served.
@@ -277,12 +273,11 @@ fn a_payment_of_a_closing_cut_gets_a_history_receipt_beside_a_liar() {
 fn a_late_replica_gets_a_held_cut_whose_quorum_is_overdue() {
     let (small, fetch, level) = (true, true, Some(1));
     let options = Options { small, fetch, level, seconds: 10, ..Options::default() };
-    assert_eq!(simulate(9_250_023, options).verdict, Verdict::Passed);
+    passes(9_250_023, options);
 }
 
 /// After a change of seats, a liar signs a batch of the old committee as applied under the new name.
 #[test]
 fn a_payment_is_final_under_the_committee_that_its_records_name() {
-    let outcome = simulate(9_229_024, Options { small: true, fetch: true, ..Options::default() });
-    assert_eq!(outcome.verdict, Verdict::Passed);
+    passes(9_229_024, Options { small: true, fetch: true, ..Options::default() });
 }
