@@ -18,10 +18,6 @@ pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
     Leaf { value, sum: account.balance.0 }
 }
 
-/// The maximum number of accounts to prefetch at a time, so that they are still in the processor's
-/// cache when they are used.
-pub(crate) const PREFETCH_MAX: usize = 512;
-
 /// All that a replica knows of an account.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Record {
@@ -29,6 +25,7 @@ pub(crate) struct Record {
     /// The account at the newest cut, or `None` if only a payment since then has created it.
     pub(crate) cut: Option<Account>,
     pub(crate) live: LiveAccount,
+    pub(crate) newest_id_us: u64,
 }
 
 /// The accounts at the newest cut, and in the live state.
@@ -116,7 +113,8 @@ impl Accounts {
         self.position(account).unwrap_or_else(|| {
             let Accounts { records, positions, hasher, .. } = self;
             let new = u32::try_from(records.len()).expect("2^32 accounts would take a terabyte");
-            records.push(Record { address: account.0, cut: None, live: LiveAccount::default() });
+            let live = LiveAccount::default();
+            records.push(Record { address: account.0, cut: None, live, newest_id_us: 0 });
             let hash = |at: &u32| hasher.hash_one(records[*at as usize].address);
             positions.insert_unique(hash(&new), new, hash);
             new
@@ -128,6 +126,14 @@ impl Accounts {
         let position = self.open(account);
         self.changed.push(position);
         &mut self.records[position as usize].live
+    }
+
+    /// Returns whether the payer has an account at the cut, which as a key it then keeps for ever.
+    pub(crate) fn raise_newest_id(&mut self, payer: Numbered, time_us: u64) -> bool {
+        let Some(position) = self.position(payer) else { return false };
+        let record = &mut self.records[position as usize];
+        record.newest_id_us = record.newest_id_us.max(time_us);
+        record.cut.is_some()
     }
 
     /// Sets an account's value at a new cut, or deletes it, and returns its value before.

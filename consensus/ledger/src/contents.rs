@@ -6,7 +6,7 @@ use crate::channels::channel_changes;
 use crate::error::LedgerError;
 use crate::ledger::ShardLedger;
 use crate::objects::StateEntry;
-use crate::undo::Undo;
+use crate::undo::{Undo, log_end_before};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::ports::Reader;
 use smt_types::codec::ascends;
@@ -51,11 +51,15 @@ impl ShardLedger {
     /// Returns `None` if one of those cuts has a certified header, or if there are more than 256.
     #[must_use]
     pub fn undo_to(&self, reader: &dyn Reader, epoch: Epoch) -> Option<(Contents, ChannelChanges)> {
-        let Contents { accounts, rows } = self.contents();
+        let Contents { mut accounts, rows } = self.contents();
+        let later = (epoch.next()?.0..=self.epoch.0).map(Epoch);
+        let undos = later.clone().map(|cut| Undo::read(reader, cut)).collect::<Option<Vec<_>>>()?;
+        if let Some(end) = later.clone().find_map(|cut| log_end_before(reader, cut)) {
+            accounts = self.saved.accounts_before(end, reader).ok()?;
+        }
         let (mut accounts, mut rows) = (BTreeMap::from_iter(accounts), BTreeMap::from_iter(rows));
         let mut channels = self.channels.clone();
-        for later in (epoch.next()?.0..=self.epoch.0).rev() {
-            let undo = Undo::read(reader, Epoch(later))?;
+        for undo in undos.into_iter().rev() {
             restore(&mut accounts, undo.accounts);
             restore(&mut rows, undo.rows);
             restore(&mut channels, undo.channels);

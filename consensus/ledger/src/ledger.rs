@@ -1,7 +1,7 @@
 //! [`ShardLedger`] holds one shard's [cut state and live state](crate#two-states) in memory, and
 //! implements the [`Ledger`] trait.
 
-use crate::account::{Account, Accounts, PREFETCH_MAX, StateParts, leaf_of};
+use crate::account::{Account, Accounts, StateParts, leaf_of};
 use crate::channels::{ChannelPair, channel_changes, put_channels};
 use crate::error::LedgerError;
 use crate::execution::Execution;
@@ -13,12 +13,12 @@ use crate::saved::{Extent, Saved};
 use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
-use crate::undo::{UNDO, Undo};
+use crate::undo::{LOG_ENDS, UNDO, Undo};
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
     AccountNumber, ApplyError, Arrivals, CutError, Known, LaneState, Ledger, Numbered,
-    ObjectChanges, RequestKey, Runner, Snapshot, Standing, Task, Unpaid, Write, recorded,
+    ObjectChanges, PREFETCH_MAX, Runner, Snapshot, Standing, Task, Unpaid, UsedId, Write, recorded,
 };
 use smt_consensus::routes::Routes;
 use smt_consensus::stored;
@@ -369,10 +369,11 @@ impl ShardLedger {
     }
 
     /// Makes a fully hashed cut the newest one, and appends its changes to `writes`.
-    fn finish(&mut self, execution: Execution, writes: &mut Vec<Write>) -> Snapshot {
+    fn finish(&mut self, execution: Execution, open: usize, writes: &mut Vec<Write>) -> Snapshot {
         let Execution { epoch, plan, mut objects, rules, transactions, .. } = execution;
         let parts = self.parts();
-        self.saved.save(&plan.accounts, &self.trie, writes);
+        writes.push(LOG_ENDS.put(stored::undo_key(epoch), &(epoch, self.saved.extent.end)));
+        self.saved.save(&plan.accounts, &self.trie, open, writes);
         let mut before = Vec::with_capacity(plan.accounts.len());
         let chunks = plan.accounts.chunks(PREFETCH_MAX).zip(plan.numbers.chunks(PREFETCH_MAX));
         for (changed, numbers) in chunks {
@@ -384,9 +385,10 @@ impl ShardLedger {
         }
         let channels =
             plan.channels.keys().map(|peer| (*peer, self.channels.get(peer).copied())).collect();
-        let undo = Undo { epoch, accounts: before, rows: take(&mut objects.old_rows), channels };
+        let undo =
+            Undo { epoch, accounts: Vec::new(), rows: take(&mut objects.old_rows), channels };
         writes.push(UNDO.put(stored::undo_key(undo.epoch), &undo));
-        self.past.push(self.epoch, objects.time_us, parts, undo.accounts);
+        self.past.push(self.epoch, objects.time_us, parts, before);
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_channels(&mut self.outboxes, &mut self.cursors, &plan.channels)
             .expect("channels are short and without a sum");
@@ -423,7 +425,8 @@ impl Ledger for ShardLedger {
     fn standing(&self, account: Numbered) -> Standing {
         let record = self.accounts.record(account);
         let cut = record.and_then(|record| record.cut).unwrap_or_default();
-        Standing { live: record.map(|record| record.live), cut_seq: cut.next_seq }
+        let newest_id_us = record.map_or(0, |record| record.newest_id_us);
+        Standing { live: record.map(|record| record.live), cut_seq: cut.next_seq, newest_id_us }
     }
 
     fn numbers(&self, addresses: &[Address]) -> Vec<AccountNumber> {
@@ -519,10 +522,10 @@ impl Ledger for ShardLedger {
         Ok(arrivals)
     }
 
-    fn continue_cut(&mut self, writes: &mut Vec<Write>) -> Option<Snapshot> {
+    fn continue_cut(&mut self, open: usize, writes: &mut Vec<Write>) -> Option<Snapshot> {
         let is_last = self.execution.as_mut()?.enter(&mut self.trie, &mut self.objects);
         let execution = self.execution.take_if(|_| is_last)?;
-        Some(self.finish(execution, writes))
+        Some(self.finish(execution, open, writes))
     }
 
     fn follow(&mut self, routes: Routes) {
@@ -560,10 +563,13 @@ impl Ledger for ShardLedger {
         self.epoch
     }
 
-    fn request_ids(&self) -> (u64, Vec<(RequestKey, PaymentId)>) {
+    fn request_ids(&self) -> (u64, Vec<UsedId>) {
         let (newest_us, ahead) = self.objects.request_ids();
-        let keyed = |(id, payer, payment)| Some((RequestKey::new(&payer, id)?, payment));
-        (newest_us, ahead.filter_map(keyed).collect())
+        (newest_us, ahead.collect())
+    }
+
+    fn raise_newest_id(&mut self, payer: Numbered, time_us: u64) -> bool {
+        self.accounts.raise_newest_id(payer, time_us)
     }
 
     fn restarted_us(&self) -> u64 {

@@ -8,9 +8,9 @@
 //!
 //! The fee is debited together with the amount, and reaches the fee account only in a cut.
 
-use crate::account::{Accounts, PREFETCH_MAX};
+use crate::account::Accounts;
 use crate::history::{Entry, Fate};
-use smt_consensus::ports::{ApplyError, Known, Numbered};
+use smt_consensus::ports::{ApplyError, Known, Numbered, PREFETCH_MAX};
 use smt_consensus::table::{Table, capacity_after_cut};
 use smt_types::{Amount, PaymentId, Seq, ShardAddress, Slot};
 use std::mem::replace;

@@ -6,13 +6,13 @@
 //! A cut *passes* a [`Slot`] either with a payment, which then joins the cut, or as a void without
 //! one.
 
-use crate::account::{Account, Accounts, PREFETCH_MAX};
+use crate::account::{Account, Accounts};
 use crate::channels::ChannelPair;
 use crate::history::{Entry, Fate};
 use crate::objects::Objects;
 use smt_consensus::invariant;
 use smt_consensus::planted::{Bug, planted};
-use smt_consensus::ports::{AccountNumber, CutError, Joined, Known, Numbered};
+use smt_consensus::ports::{AccountNumber, CutError, Joined, Known, Numbered, PREFETCH_MAX};
 use smt_consensus::routes::Routes;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Content, Credit, Parcel};

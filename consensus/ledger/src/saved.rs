@@ -4,14 +4,13 @@
 //! of its owner, and a copy of all accounts is too large for one write set.
 //!
 //! So each cut appends a single row. It holds the accounts that the cut has changed. It also holds
-//! about as many other accounts, taken by a *sweep* that cycles through the address space. One full
-//! cycle is a *lap*. Once the sweep has made a full lap since a row was written, the later rows
-//! contain all accounts. The old row is then deleted. This is a fuzzy checkpoint, as in ARIES
-//! (Mohan et al., 1992).
+//! a quarter as many other accounts, taken by a *sweep* that cycles through the address space. One
+//! full cycle is a *lap*. Once the sweep has made a full lap since a row was written, the later rows
+//! contain all accounts. The old row is then deleted, once the cuts of that lap need not be
+//! [undone](crate::undo). This is a fuzzy checkpoint, as in ARIES (Mohan et al., 1992).
 //!
-//! For each changed account, a cut writes 48 bytes for that account and at most 48 for a swept one,
-//! whatever the size of the state. Loading reads about twice the size of the state, and uses the
-//! newest value of each account.
+//! For each changed account, a cut writes about 60 bytes, whatever the size of the state. Loading
+//! reads about five times the size of the state, and uses the newest value of each account.
 //!
 //! The ledger's meta record (`store.rs`) is written in the same write set, and has the [`Extent`]
 //! of the log.
@@ -57,6 +56,9 @@ const PAGE_ACCOUNTS: usize = 1024;
 /// The minimum number of accounts that a cut sweeps. Without it, a lap in a quiet shard would take
 /// very many cuts, and the log would have as many rows.
 const SWEEP_MIN: usize = 64;
+
+/// The number of changed accounts for which a cut sweeps one.
+const CHANGED_PER_SWEPT: usize = 4;
 
 /// One of the two places in a store for the rows of accounts and objects, of which one is in use.
 ///
@@ -138,7 +140,7 @@ fn pages(trie: &Trie) -> impl Iterator<Item = Row> {
 pub(crate) struct Extent {
     pub(crate) side: Side,
     first: u64,
-    end: u64,
+    pub(crate) end: u64,
 }
 
 impl Extent {
@@ -168,11 +170,13 @@ impl Saved {
     }
 
     /// Appends a row with a cut's `changed` accounts and the next part of the sweep, and deletes
-    /// the rows that are no longer needed. `trie` is the state after the cut.
+    /// the rows that are no longer needed. `trie` is the state after the cut. The accounts before
+    /// each of the newest `open` cuts stay in the log.
     pub(crate) fn save(
         &mut self,
         changed: &[(Address, Account)],
         trie: &Trie,
+        open: usize,
         writes: &mut Vec<Write>,
     ) {
         if changed.is_empty() {
@@ -180,10 +184,12 @@ impl Saved {
         }
         let Extent { side, first, end } = &mut self.extent;
         let mut cursor = self.cursors.back().copied().unwrap_or_default();
-        // Sweep at least as many accounts as have changed. Otherwise, new accounts could appear
-        // ahead of the cursor faster than it moves. The lap would then never end, and no row would
-        // be deleted.
-        let mut accounts = cursor.sweep(trie, changed.len().max(SWEEP_MIN));
+        // Sweep one more for each object. Their accounts can come and go ahead of the cursor, which
+        // would otherwise never end its lap, although the state does not grow.
+        let objects = changed.iter().filter(|(address, _)| address.is_object()).count();
+        let count =
+            changed.len().div_ceil(CHANGED_PER_SWEPT).saturating_add(objects).max(SWEEP_MIN);
+        let mut accounts = cursor.sweep(trie, count);
         // Both lists are ascending, so one pass finds the accounts that are in both.
         let mut ahead = changed.iter().map(|(address, _)| address).peekable();
         accounts.retain(|(swept, _)| {
@@ -194,38 +200,75 @@ impl Saved {
         writes.push(side.accounts().put(*end, &(cursor, accounts)));
         *end = end.saturating_add(1);
         self.cursors.push_back(cursor);
-        while self.cursors.pop_front_if(|oldest| oldest.a_lap_later() <= cursor).is_some() {
+        let Some(&settled) = self.cursors.iter().nth_back(open) else { return };
+        while self.cursors.pop_front_if(|oldest| oldest.a_lap_later() <= settled).is_some() {
             writes.push(side.accounts().delete(*first));
             *first = first.saturating_add(1);
         }
+    }
+
+    /// Returns the accounts as they were before the row `end`, which an open cut has written.
+    pub(crate) fn accounts_before(
+        &self,
+        end: u64,
+        reader: &dyn Reader,
+    ) -> Result<Vec<(Address, Account)>, LedgerError> {
+        Ok(Saved::read(Extent { end, ..self.extent }, end, reader)?.1)
     }
 
     pub(crate) fn load(
         extent: Extent,
         reader: &dyn Reader,
     ) -> Result<(Saved, Vec<(Address, Account)>), LedgerError> {
+        Saved::read(extent, u64::MAX, reader)
+    }
+
+    /// Reads the rows before `end`, which must be exactly those of `extent`.
+    fn read(
+        extent: Extent,
+        end: u64,
+        reader: &dyn Reader,
+    ) -> Result<(Saved, Vec<(Address, Account)>), LedgerError> {
         let (mut cursors, mut accounts, mut numbers) =
             (VecDeque::new(), Vec::new(), extent.first..extent.end);
-        for (number, (cursor, mut row)) in extent.side.accounts().scan(reader).rows() {
+        // Read one row at a time, and drop outdated values on the way, to save memory.
+        let rows = || extent.side.accounts().scan(reader);
+        let (mut rest, mut distinct) = (rows(), 0usize);
+        while let Some((number, (cursor, mut row))) =
+            rest.first().filter(|(number, _)| *number < end)
+        {
             if numbers.next() != Some(number) {
                 return Err(LedgerError::Record { kind: "accounts" });
             }
             cursors.push_back(cursor);
             accounts.append(&mut row);
+            rest = rows().after(number);
+            if accounts.len() / 2 > distinct {
+                distinct = keep_newest(&mut accounts);
+            }
         }
         if !numbers.is_empty() {
             return Err(LedgerError::Record { kind: "accounts" });
         }
-        // After reversing, the stable sort puts the newest value of each account first, and `dedup`
-        // keeps the first.
-        accounts.reverse();
-        accounts.sort_by_key(|(address, _)| *address);
-        accounts.dedup_by_key(|(address, _)| *address);
+        keep_newest(&mut accounts);
         // Drop the deleted accounts, which are the empty accounts of objects.
         accounts.retain(|(address, account)| account.kept_at(address).is_some());
         accounts.shrink_to_fit();
         Ok((Saved { extent, cursors }, accounts))
     }
+}
+
+/// Sorts accounts by address, keeps the last value of each, and returns their number.
+fn keep_newest(accounts: &mut Vec<(Address, Account)>) -> usize {
+    accounts.sort_by_key(|(address, _)| *address);
+    accounts.dedup_by(|later, kept| {
+        let is_same = later.0 == kept.0;
+        if is_same {
+            *kept = *later;
+        }
+        is_same
+    });
+    accounts.len()
 }
 
 #[cfg(test)]

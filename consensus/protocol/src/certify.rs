@@ -28,8 +28,8 @@ pub(crate) mod thrifty;
 pub(crate) mod voter;
 
 use crate::context::Cx;
-use crate::index::Index;
 use crate::ports::{AccountNumber, Known, Ledger, Numbered, Reader};
+use crate::requests::Requests;
 use crate::stored;
 use crate::verify::verified::BatchPayments;
 use slots::{Page, Slots};
@@ -190,7 +190,7 @@ pub(crate) struct Certify {
     pub(crate) pending_receipts: BTreeMap<Digest, PendingReceipts>,
     /// The batches of `pending_receipts` for which we may still owe an applied record.
     pub(crate) unsigned: BTreeSet<Digest>,
-    pub(crate) index: Index,
+    pub(crate) requests: Requests,
     pub(crate) next_number: BatchNumber,
     pub(crate) mempool: mempool::Mempool,
     pub(crate) flush_at: Option<u64>,

@@ -192,8 +192,8 @@ pub(crate) enum Timer {
     Ask,
     /// The replica checks whether its header for this epoch has a quorum of signatures already.
     Certify(Epoch),
-    /// The replica writes more of the index by which queries find the payments of executed cuts.
-    Index,
+    /// The replica forgets more of its oldest request ids.
+    Ids,
     /// The replica publishes this epoch's certified header, unless another replica has done so.
     Publish(Epoch),
     /// The replica sends new operations, or puts them into an entry if it is the sequencer.

@@ -6,10 +6,9 @@
 //! **The driver must commit a step's writes before it carries out the effects in `out`.** The
 //! commit is atomic, and is synced to disk if `sync` is set. Several steps may share one commit
 //! (group commit), if all their effects wait for it.
-//!
-//! Only the writes of the queries' index may be committed later ([`crate::index::is_deferrable`]).
 
 use crate::executor::{Job, Results};
+use crate::index::CutRows;
 use crate::ports::Write;
 use crate::verify::verified::{Submission, Verified, VerifiedMessage};
 use smt_types::evidence::Evidence;
@@ -21,6 +20,7 @@ use smt_types::{
     Address, Amount, Digest, Epoch, HandOver, OperationId, PaymentId, Reconfiguration,
     ReplicaIndex, RequestId, Seq, ShardAddress, SignedOperation, SignedPayment,
 };
+use std::sync::Arc;
 
 /// An id that the driver chooses for a client's request. The answer carries the same id.
 pub type Token = u64;
@@ -28,7 +28,9 @@ pub type Token = u64;
 /// The input of one step of a replica.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// A client's payment; its signature has been checked.
+    /// A client's payment; its signature has been checked. If a cut has it and it has left memory,
+    /// it is refused like any payment with a used seq. The driver can then
+    /// [look it up](crate::stored::payment).
     Submit(Token, Verified<Submission>),
     /// A message from a replica; everything signed in it has been checked.
     Message(NodeId, VerifiedMessage),
@@ -426,10 +428,12 @@ pub enum Ignored {
 }
 
 /// The outcome of a step.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 pub struct Effects {
     /// The changes to the store, in order.
     pub writes: Vec<Write>,
+    /// The [index rows](crate::index) of the executed cuts, which later steps must be able to read.
+    pub index: Vec<Arc<CutRows>>,
     /// Whether the writes must be synced before the effects in `out` are carried out.
     pub sync: bool,
     /// The effects to carry out after the writes.

@@ -31,7 +31,7 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::fetch::{Fetcher, Missing};
-use crate::index::UnindexedCut;
+use crate::index::CutContents;
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use crate::stored;
@@ -114,7 +114,7 @@ pub(crate) struct EpochState {
     pub(crate) decision: Option<Decision>,
     /// The payments and credits of the decided cut, while the ledger is executing that cut. This is
     /// `None` while a decided cut still waits for missing data.
-    executing: Option<UnindexedCut>,
+    executing: Option<CutContents>,
     /// The newest epoch that a peer claims to be decided. It is beyond the cut in progress only if
     /// a certified header proves that.
     pub(crate) claimed: Epoch,

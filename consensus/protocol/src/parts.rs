@@ -9,6 +9,7 @@ use crate::effect::{Effect, Ignored};
 use crate::epoch::{EpochState, schedule};
 use crate::fetch::{Fetcher, Missing};
 use crate::order::Order;
+use crate::requests::Requests;
 use crate::timeouts::Wait;
 use crate::{follow, stored};
 use smt_types::evidence::Evidence;
@@ -38,7 +39,7 @@ impl Parts {
         self.order.restore(cx, self.epoch.decided);
         self.channels.restore(cx);
         self.channel_ends.start(cx);
-        self.certify.index.restore(cx);
+        self.certify.requests = Requests::restore(cx);
         self.certify.restore(cx);
         // We must not vote or apply at the slots that our reports for this epoch list as contested.
         for report in stored::reports(cx.reader, self.epoch.current()) {

@@ -6,6 +6,7 @@
 
 use crate::budget::{Budget, Share, Used};
 use crate::routes::Routes;
+use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::clock::SierpinskiClock;
 use smt_types::codec::to_bytes;
 use smt_types::credit::{Channel, Credit, Parcel};
@@ -107,6 +108,9 @@ columns! {
     Written = 67,
     ArchivedEpochs = 68,
     RequestGap = 69,
+    ForgottenIds = 70,
+    IndexStamp = 71,
+    AccountLogEnd = 72,
 }
 
 /// One durable change.
@@ -169,6 +173,10 @@ impl Default for AccountNumber {
     }
 }
 
+/// The maximum number of accounts to [prefetch](Ledger::prefetch) at a time, so that they are still
+/// in the processor's cache when they are used.
+pub const PREFETCH_MAX: usize = 512;
+
 /// An address with the number of its account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Numbered(pub Address, pub AccountNumber);
@@ -223,6 +231,7 @@ impl<'a> From<&'a SignedPayment> for Known<'a> {
 pub(crate) struct JoinedPayment {
     pub(crate) slot: Slot,
     pub(crate) id: PaymentId,
+    pub(crate) payer: AccountNumber,
     pub(crate) payee: Address,
     /// The id that the payment [uses up](Payment::used_id).
     pub(crate) request: RequestId,
@@ -232,13 +241,40 @@ pub(crate) struct JoinedPayment {
 }
 
 impl JoinedPayment {
+    pub(crate) fn new(known: &Known<'_>, position: (u16, u16)) -> JoinedPayment {
+        let Known { slot, id, payment, numbers: [payer, _] } = *known;
+        JoinedPayment {
+            slot,
+            id,
+            payer,
+            payee: payment.payee,
+            request: payment.used_id(),
+            position,
+        }
+    }
+
     pub(crate) fn request_key(&self) -> Option<RequestKey> {
         RequestKey::new(&self.slot.payer, self.request)
     }
 }
 
+/// A request id, the payer that has used it, and the payment with which it did.
+pub type UsedId = (RequestId, Address, PaymentId);
+
 /// A payer's request id, as replicas remember it. Keys sort by the id's time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Default,
+    BorshSerialize,
+    BorshDeserialize,
+)]
 pub struct RequestKey {
     pub(crate) id: u128,
     /// The second half of the payer's address. Nobody can find another public key whose address has
@@ -286,6 +322,9 @@ pub struct Standing {
     pub live: Option<LiveAccount>,
     /// The next seq as of the newest cut.
     pub cut_seq: Seq,
+    /// The latest time among the payer's [request ids](crate::requests) that have moved to the store
+    /// since this ledger was loaded, in microseconds.
+    pub newest_id_us: u64,
 }
 
 /// A payment that a cut has newly included.
@@ -579,8 +618,9 @@ pub trait Ledger {
     ///
     /// The whole cut takes effect with the last call. That call also updates the live state with
     /// the cut's payments that this replica had not applied, crediting before it debits. It appends
-    /// the durable changes to `writes`.
-    fn continue_cut(&mut self, writes: &mut Vec<Write>) -> Option<Snapshot>;
+    /// the durable changes to `writes`. The store can then still undo the newest `open` cuts, which
+    /// are those without a certified header, including this one.
+    fn continue_cut(&mut self, open: usize, writes: &mut Vec<Write>) -> Option<Snapshot>;
 
     /// Executes a whole cut in one call.
     ///
@@ -595,7 +635,7 @@ pub trait Ledger {
     ) -> Result<(Arrivals, Snapshot), CutError> {
         let arrivals = self.begin_cut(value, payments, credits, usize::MAX)?;
         loop {
-            if let Some(snapshot) = self.continue_cut(writes) {
+            if let Some(snapshot) = self.continue_cut(1, writes) {
                 return Ok((arrivals, snapshot));
             }
         }
@@ -628,7 +668,11 @@ pub trait Ledger {
 
     /// Returns the latest time among the request ids in all cuts, in microseconds. Ids that are
     /// dated after the newest cut do not count, and are returned separately.
-    fn request_ids(&self) -> (u64, Vec<(RequestKey, PaymentId)>);
+    fn request_ids(&self) -> (u64, Vec<UsedId>);
+
+    /// Raises a payer's [`Standing::newest_id_us`] to `time_us`. Returns `false` if the payer has no
+    /// account.
+    fn raise_newest_id(&mut self, payer: Numbered, time_us: u64) -> bool;
 
     /// Returns when the network that this one continues has stopped, in microseconds, or 0 if there
     /// is none.

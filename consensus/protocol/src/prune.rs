@@ -14,8 +14,7 @@
 //! every record that accumulates either has an epoch in its key, or can be found from such a
 //! record:
 //!
-//! - Each cut has a record that lists its payments ([`crate::index`]). It leads to the cut's index
-//!   rows.
+//! - Each cut has a [manifest](crate::index), which leads to the credits that it has consumed.
 //! - When a batch is evicted from memory, an [eviction record](stored::FORGOTTEN) is written under
 //!   the current epoch. It leads to the batch and its votes.
 //!
@@ -33,7 +32,8 @@
 //! - the newest record of each kind that this replica has signed;
 //! - each gateway's newest batch, and the batches that are still in memory;
 //! - evidence of misbehaviour;
-//! - request ids, which have their own limit ([`crate::requests`]);
+//! - the rows of the [index](crate::index), which the driver drops, and among them request ids,
+//!   which have their own limit ([`crate::requests`]);
 //! - hand-overs, and the last header of each closed committee;
 //! - the nodes of the hash tree over the shard's history;
 //! - credits that are not consumed;
@@ -44,7 +44,6 @@ mod retention;
 
 pub use retention::{Retention, Written};
 
-use crate::index::UnindexedCut;
 use crate::ports::{Column, Reader, Write};
 use crate::stored::{self, Evictions, Key as _, Rows};
 use smt_types::{BatchNumber, Canonical, Digest, Epoch, ReplicaIndex, ShardAddress};
@@ -149,7 +148,6 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
 #[derive(Debug)]
 pub struct Pruner {
     here: ShardAddress,
-    current_cut: Option<UnindexedCut>,
     /// Where to resume scanning, for each column and key prefix. All earlier rows have been deleted
     /// or deliberately kept. Scanning from the start each time would read the tombstones of all
     /// deleted rows.
@@ -173,7 +171,6 @@ impl Pruner {
     pub fn new(here: ShardAddress) -> Pruner {
         Pruner {
             here,
-            current_cut: None,
             resume_at: BTreeMap::new(),
             consumed: BTreeMap::new(),
             spared: BTreeSet::new(),
@@ -201,8 +198,8 @@ impl Pruner {
     pub fn next(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         self.batches.clear();
         if stored::pruned(reader) < horizon.epoch {
-            // Wait until the old cuts' pending index rows are written, because writing them needs
-            // the cuts' batches.
+            // Wait until the old cuts' index rows are durable. Their request ids must outlast them,
+            // and after a crash the rows are made from the cuts' batches.
             let unindexed = stored::UNINDEXED.scan(reader).limit(1).keys().next();
             let is_indexed = unindexed.is_none_or(|epoch| epoch >= horizon.epoch);
             return if is_indexed {
@@ -214,10 +211,8 @@ impl Pruner {
         if stored::thinned(reader) < horizon.whole {
             return vec![stored::THINNED.put((), &horizon.whole)];
         }
-        // Delete the index rows before the batches, because they are found through the batches'
-        // contents.
         let steps = [
-            Pruner::prune_index,
+            Pruner::prune_manifests,
             Pruner::prune_voids,
             Pruner::prune_batches,
             Pruner::prune_unused,
@@ -282,18 +277,9 @@ impl Pruner {
         old.iter().map_while(|(key, value)| rows.read(reader, key, value)).collect()
     }
 
-    fn prune_index(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        let mut writes = Vec::new();
-        if self.current_cut.is_none() {
-            let next = self.take_old(reader, stored::INDEXED, &[], horizon.epoch.0, 1).pop();
-            self.current_cut =
-                next.map(|(epoch, manifest)| UnindexedCut::read(epoch, manifest, reader));
-        }
-        // A slice that has only request ids deletes nothing.
-        while writes.is_empty() && self.current_cut.is_some() {
-            self.current_cut.take_if(|cut| cut.delete_rows(|write| writes.push(write)));
-        }
-        writes
+    fn prune_manifests(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        let rows = self.take_old(reader, stored::INDEXED, &[], horizon.epoch.0, 1);
+        rows.iter().flat_map(|(epoch, manifest)| manifest.deletions(*epoch)).collect()
     }
 
     fn prune_voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {

@@ -1,7 +1,4 @@
 //! Read-only queries of a replica's state, for the node or simulator that drives it.
-//!
-//! A cut's [index rows](crate::index) are written shortly after it has been executed. Until then,
-//! the cut's payments are looked up in memory.
 
 use crate::certify::Position;
 use crate::channel_ends::PartnerEnd;
@@ -263,25 +260,24 @@ impl<L: Ledger> Replica<L> {
     }
 
     /// Returns the payment that occupies a slot at this replica. In order of preference, that is
-    /// the applied payment, the certified payment, the payment that we have voted for, or the
-    /// payment in a cut whose index rows are not written yet.
+    /// the applied payment, the certified payment, or the payment that we have voted for.
     #[must_use]
     pub fn occupant(&self, slot: &Slot) -> Option<PaymentId> {
-        let entry = self.parts.certify.slots.get(slot);
-        let live = entry.and_then(|entry| entry.applied.or(entry.certified).or(entry.lock));
-        live.or_else(|| self.parts.certify.index.unindexed_at(slot))
+        let entry = self.parts.certify.slots.get(slot)?;
+        entry.applied.or(entry.certified).or(entry.lock)
     }
 
     /// Returns why this replica would refuse a payer's request id, or `None` if it is unused.
     #[must_use]
     pub fn spent(&self, reader: &dyn Reader, payer: &Address, id: RequestId) -> Option<Spent> {
-        self.parts.certify.index.requests.spent(reader, self.right.clock.stepped_at(), payer, id)
+        let now = self.right.clock.stepped_at();
+        self.parts.certify.requests.spent(reader, &self.ledger, now, (*payer).into(), id)
     }
 
     /// Returns the time up to which this replica refuses request ids, in microseconds since 1970.
     #[must_use]
     pub fn id_floor_us(&self) -> u64 {
-        self.parts.certify.index.requests.floor_us()
+        self.parts.certify.requests.floor_us()
     }
 
     /// Looks up payments in the mempool and in the batches in memory. It makes one pass over both,
@@ -324,38 +320,10 @@ impl<L: Ledger> Replica<L> {
             .or_else(|| any().map(|(_, digest, index)| (*digest, *index)))
     }
 
-    /// Returns how far a payment has progressed, or `None` if it is unknown.
+    /// Returns how far a payment has progressed, or `None` if it is neither in memory nor void. For
+    /// older payments, use [`stored::payment`].
     #[must_use]
     pub fn stage(&self, reader: &dyn Reader, slot: &Slot, id: &PaymentId) -> Option<Stage> {
         self.parts.certify.stage_of(reader, &self.ledger, slot, id)
-    }
-
-    /// Looks up a payment in the executed cuts. Returns its batch's header digest, its index in
-    /// that batch, and the epoch of its cut.
-    #[must_use]
-    pub fn joined(&self, reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
-        self.parts.certify.index.joined(reader, id)
-    }
-
-    /// Works like `joined`, but searches only the cuts whose index rows are not written yet. For
-    /// older cuts, read the store.
-    #[must_use]
-    pub fn joined_unindexed(&self, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
-        self.parts.certify.index.joined_unindexed(id)
-    }
-
-    /// Returns the epoch whose cut credited a payment from another shard, if that cut's index rows
-    /// are not written yet. For older cuts, read the store.
-    #[must_use]
-    pub fn credited_unindexed(&self, id: &PaymentId) -> Option<Epoch> {
-        self.parts.certify.index.credited_unindexed(id)
-    }
-
-    /// Returns the newest epoch whose payments can all be found in account histories. It lags
-    /// slightly behind the newest cut.
-    #[must_use]
-    pub fn indexed(&self) -> Epoch {
-        let open = self.parts.certify.index.first_unindexed();
-        open.map_or(self.parts.epoch.decided, |open| Epoch(open.0.saturating_sub(1)))
     }
 }

@@ -188,6 +188,10 @@ impl<L: Ledger> Replica<L> {
         let (parts, mut cx) = self.split(now, reader, effects);
         // A handler may arm a timer that is due at once, so bound the loop to keep the step finite.
         for _ in 0..1024 {
+            // End the step after a cut, because only a later step can read the cut's index rows.
+            if !cx.effects.index.is_empty() {
+                return;
+            }
             let Some(timer) = cx.timers.pop_due(now) else { return };
             on_timer(parts, &mut cx, timer);
             if timer == Timer::Forget {
@@ -205,6 +209,7 @@ impl<L: Ledger> Replica<L> {
     /// timers, so the payments or operations of all these inputs then share one batch or entry.
     pub fn receive(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
         self.right.clock.step(now);
+        self.parts.certify.requests.begin_step();
         if self.parts.epoch.is_closed(&self.id) {
             self.change_committee(now, reader, effects);
         }
@@ -217,7 +222,7 @@ impl<L: Ledger> Replica<L> {
             Input::Await(position) => parts.order.on_await(&mut cx, position),
             Input::Approve(approved) => parts.epoch.approved = approved,
             Input::Learned(epochs, rows) => {
-                parts.certify.index.requests.on_learned(&mut cx, epochs, rows)
+                parts.certify.requests.on_learned(&mut cx, epochs, rows)
             }
             Input::Met(peer) => on_met(&mut cx, peer),
             // A decided cut may have been waiting for these results.
@@ -440,7 +445,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
         Timer::Waits => certify.on_waits_timer(cx),
         Timer::Locks(digest) => certify.on_locks_timer(cx, fetcher, digest),
         Timer::Relock => certify.on_relock_timer(cx),
-        Timer::Index => certify.index.on_timer(cx),
+        Timer::Ids => certify.requests.forget(cx),
         Timer::Publish(number) => epoch.on_publish_timer(cx, number),
         Timer::Propose => {
             epoch.propose_armed = false;

@@ -14,26 +14,34 @@
 //! A revocation uses up an id of its own, which is dated far ahead ([`RequestId::revoked`]). A
 //! voter also refuses a payment if the id that would revoke it is used.
 //!
-//! Each id in a cut gets a row in `REQUESTS`, which outlasts its epoch. The rows are written
-//! late (`index.rs`), so recent ids are kept in memory too. A new id can then be checked without
-//! reading the store.
+//! Each id in a cut gets a row of the [index](crate::index), which outlasts its epoch. Memory holds
+//! only the ids that are in no cut yet, and those that are dated ahead. For the others, each
+//! account has an upper bound of their times. An id above that bound is unused, however old it is,
+//! so a payer whose ids rise causes no read of the store.
 
-use crate::context::Cx;
+use crate::context::{Cx, Timer};
 use crate::planted::{Bug, planted};
-use crate::ports::{JoinedPayment, Reader, RequestKey, Write};
-use crate::stored::{REQUEST_GAPS, REQUEST_SPAN, REQUESTS, RequestGap, RequestSpan};
-use crate::table::Table;
+use crate::ports::{
+    JoinedPayment, Known, Ledger, Numbered, PREFETCH_MAX, Reader, RequestKey, Write,
+};
+use crate::stored::{FORGOTTEN_IDS, REQUEST_GAPS, REQUEST_SPAN, REQUESTS, RequestGap, RequestSpan};
+use crate::table::{Table, capacity_after_cut};
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{Address, Epoch, Payment, PaymentId, RequestId};
 use std::collections::BTreeMap;
+use std::mem::take;
 use std::ops::RangeInclusive;
-
-const RECENT_US: u64 = 15_000_000;
 
 /// How far a floor can be ahead of a correct clock, in microseconds.
 const AHEAD_US_MAX: u64 = 3 * MAX_DRIFT_US;
 
+/// The most ids that one step forgets, and the pause until the next, in microseconds.
 const SLICE_ROWS: usize = 1024;
+const PACE_US: u64 = 10_000;
+
+/// The pause between a cut and forgetting, in microseconds. Forgetting reads the index, and would
+/// have to wait until the cut's rows are made.
+const AFTER_CUT_US: u64 = 200_000;
 
 /// The fewest old ids in a batch for which one scan of the store is cheaper than a look-up of each.
 const SCAN_IDS_MIN: usize = 4;
@@ -50,13 +58,21 @@ pub enum Spent {
     TooOld,
 }
 
-/// Returns the writes that copy the written ids and the floor from the store `old` to a new one.
-/// Returns `None` unless `old` has the ids up to the cut of `epoch`.
-pub(crate) fn inherit(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<Item = Write>> {
+fn last_forgotten(reader: &dyn Reader) -> RequestKey {
+    FORGOTTEN_IDS.get(reader, ()).unwrap_or_default()
+}
+
+/// Returns the writes with which a new store takes over the request ids that the store `old` knows,
+/// so that it need not refuse those from before a restart. `old` must belong to the same operator,
+/// and its shard must have ended with the cut of `epoch`. Returns `None` if it lacks that cut's
+/// ids.
+pub fn inherit(old: &dyn Reader, epoch: Epoch) -> Option<impl Iterator<Item = Write>> {
     let span = REQUEST_SPAN.get(old, ()).filter(|span| span.epoch == epoch)?;
-    let written = REQUESTS.scan(old).rows().map(|(key, payment)| REQUESTS.put(key, &payment));
+    let forgotten = last_forgotten(old);
+    let ids = REQUESTS.scan(old).after(forgotten).rows();
     let span = REQUEST_SPAN.put((), &RequestSpan { epoch: Epoch(0), ..span });
-    Some(written.chain([span]))
+    let rows = ids.map(|(key, payment)| REQUESTS.put(key, &payment));
+    Some(rows.chain([FORGOTTEN_IDS.put((), &forgotten), span]))
 }
 
 /// Returns the rows that `store` lacks for the ids of `payments`, which one cut has kept.
@@ -64,82 +80,11 @@ pub fn missing_rows<'a>(
     store: &'a dyn Reader,
     payments: impl Iterator<Item = &'a Payment> + 'a,
 ) -> impl Iterator<Item = Write> + 'a {
+    let forgotten = last_forgotten(store);
     payments.filter_map(move |payment| {
         let key = RequestKey::new(&payment.payer.address(), payment.used_id())?;
-        (!REQUESTS.has(store, key)).then(|| REQUESTS.put(key, &payment.id()))
+        (key > forgotten && !REQUESTS.has(store, key)).then(|| REQUESTS.put(key, &payment.id()))
     })
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Use {
-    payment: PaymentId,
-    /// The cut whose index rows include this id, or `None` while it is in no cut.
-    epoch: Option<Epoch>,
-}
-
-/// The ids in memory, grouped by the second of their time. One ordered map of all ids would cost
-/// several cache misses for each look-up.
-#[derive(Clone, Debug, Default)]
-struct Recent {
-    seconds: BTreeMap<u64, Table<RequestKey, Use>>,
-    len: usize,
-}
-
-fn second(time_us: u64) -> u64 {
-    time_us / 1_000_000
-}
-
-impl Recent {
-    fn get(&self, key: &RequestKey) -> Option<&Use> {
-        self.seconds.get(&second(key.time_us()))?.get(key)
-    }
-
-    /// Records a use of an id. A use that is in no cut may be undone, so it never replaces a use in
-    /// a cut.
-    fn insert(&mut self, key: RequestKey, new: Use) {
-        let second = second(key.time_us());
-        if !self.seconds.contains_key(&second) {
-            // A second usually has about as many ids as the one before, and growing is expensive.
-            let expected = self.seconds.get(&second.saturating_sub(1)).map_or(0, Table::len);
-            self.seconds.entry(second).or_default().reserve(expected);
-        }
-        let ids = self.seconds.entry(second).or_default();
-        let used = ids.entry(key).or_insert_with(|| {
-            self.len = self.len.saturating_add(1);
-            new
-        });
-        if new.epoch.is_some() || used.epoch.is_none() {
-            *used = new;
-        }
-    }
-
-    fn remove(&mut self, key: &RequestKey) {
-        let ids = self.seconds.get_mut(&second(key.time_us()));
-        if ids.and_then(|ids| ids.remove(key)).is_some() {
-            self.len = self.len.saturating_sub(1);
-        }
-    }
-
-    /// Removes the uses for which `is_gone` holds, among the seconds before that of `end_us`.
-    /// Returns the start of the first second that has lost one.
-    fn remove_before(&mut self, end_us: u64, is_gone: impl Fn(&Use) -> bool) -> Option<u64> {
-        let mut first_us = None;
-        let is_emptied = |second: &u64, ids: &mut Table<RequestKey, Use>| {
-            let removed = ids.remove_if(&is_gone);
-            self.len = self.len.saturating_sub(removed);
-            first_us = first_us.or((removed > 0).then(|| second.saturating_mul(1_000_000)));
-            ids.is_empty()
-        };
-        self.seconds.extract_if(..second(end_us), is_emptied).for_each(drop);
-        first_us
-    }
-
-    fn count_after(&self, time_us: u64) -> u64 {
-        // Subtract the earlier ids from the total, because the later ones can span any number of
-        // seconds.
-        let due = self.seconds.range(..=second(time_us)).map(|(_, ids)| ids.len()).sum();
-        self.len.saturating_sub(due) as u64
-    }
 }
 
 /// A copy of all the store's rows in a range of keys.
@@ -153,18 +98,23 @@ struct Scanned {
 pub(crate) struct Requests {
     span: RequestSpan,
     gaps: Vec<RequestGap>,
-    /// The ids that are later than `stored_us`, and all whose rows the store may lack.
-    recent: Recent,
-    /// The latest time that an id can have if it is only in the store.
-    stored_us: u64,
-    /// How many ids were dated ahead at the newest cut, and so cannot be forgotten yet.
-    ahead: u64,
+    /// The last id that has been forgotten. All up to it count as unknown, even if the store still
+    /// has their rows.
+    forgotten: RequestKey,
+    /// Whether `Timer::Ids` is armed.
+    is_forgetting: bool,
+    /// The ids that are applied, and whose rows this step cannot read.
+    applied: Table<RequestKey, PaymentId>,
+    /// Those of `applied` that a cut has included during this step.
+    leaving: Vec<RequestKey>,
+    /// The ids in cuts that were dated ahead at the newest cut, with their payers. They would raise
+    /// a payer's bound above all its new ids, and cannot be forgotten yet.
+    ahead: BTreeMap<RequestKey, (Address, PaymentId)>,
+    /// The bound with which all accounts begin, in microseconds.
+    newest_us: u64,
     /// The rows that the store still lacks, for ids that came with a fetched state.
     adopted: Vec<Write>,
-    /// The key after which the search for the oldest rows resumes, so that it skips deleted rows.
-    oldest: RequestKey,
-    /// The rows that were read ahead. They are dropped whenever ids are evicted from `recent`,
-    /// because the copy may lack those.
+    /// The rows that were read ahead since the newest cut.
     scanned: Option<Scanned>,
 }
 
@@ -174,6 +124,8 @@ impl Requests {
     /// then rises above them.
     pub(crate) fn restore(cx: &Cx<'_>) -> Requests {
         let (newest_us, ahead) = cx.ledger.request_ids();
+        let keyed = |(id, payer, payment)| Some((RequestKey::new(&payer, id)?, (payer, payment)));
+        let ahead = BTreeMap::from_iter(ahead.into_iter().filter_map(keyed));
         let epoch = cx.ledger.epoch();
         let stored = REQUEST_SPAN.get(cx.reader, ());
         let (mut span, mut adopted) = (stored.unwrap_or_default(), Vec::new());
@@ -187,23 +139,18 @@ impl Requests {
                 gaps.clear();
             }
             span.floor_us = span.floor_us.max(newest_us);
-            let new = ahead.iter().filter(|(key, _)| !REQUESTS.has(cx.reader, *key));
-            adopted.extend(new.map(|(key, payment)| REQUESTS.put(*key, payment)));
+            let new = ahead.iter().filter(|(key, _)| !REQUESTS.has(cx.reader, **key));
+            adopted.extend(new.map(|(key, (_, payment))| REQUESTS.put(*key, payment)));
             span.count = span.count.saturating_add(adopted.len() as u64);
         }
-        let epoch = Some(if adopted.is_empty() { epoch } else { epoch.next().unwrap_or(epoch) });
-        let mut recent = Recent::default();
-        for (key, payment) in ahead {
-            recent.insert(key, Use { payment, epoch });
-        }
-        let ahead = recent.len as u64;
-        Requests { span, gaps, recent, stored_us: newest_us, ahead, adopted, ..Requests::default() }
+        let forgotten = last_forgotten(cx.reader);
+        Requests { span, gaps, forgotten, ahead, newest_us, adopted, ..Requests::default() }
     }
 
     /// Handles [`Input::Learned`](crate::Input::Learned).
     pub(crate) fn on_learned(&mut self, cx: &mut Cx<'_>, epochs: RangeInclusive<Epoch>, rows: u64) {
         self.span.count = self.span.count.saturating_add(rows);
-        (self.oldest, self.scanned) = (RequestKey::default(), None);
+        self.scanned = None;
         if let Some(gap) = self.gaps.last_mut()
             && epochs.start().0 <= gap.after.0.saturating_add(1)
         {
@@ -217,9 +164,12 @@ impl Requests {
 
     /// Reads the rows around a batch's old ids with one scan, if those ids are from the same two
     /// seconds. That is usual when a list of earlier orders is paid.
-    pub(crate) fn read_ahead(&mut self, cx: &Cx<'_>, keys: impl Iterator<Item = RequestKey>) {
-        let old: Vec<_> = keys.filter(|key| key.time_us() <= self.stored_us).collect();
+    pub(crate) fn read_ahead<'a>(&mut self, cx: &Cx<'_>, batch: impl Iterator<Item = Known<'a>>) {
+        let key =
+            |known: Known<'_>| self.stored_key(cx.ledger, known.payer(), known.payment.used_id());
+        let old: Vec<_> = batch.filter_map(key).collect();
         let (Some(&first), Some(&last)) = (old.iter().min(), old.iter().max()) else { return };
+        let second = |time_us: u64| time_us / 1_000_000;
         let is_dense = second(last.time_us()).abs_diff(second(first.time_us())) <= 1;
         if old.len() < SCAN_IDS_MIN || !is_dense {
             return;
@@ -243,71 +193,109 @@ impl Requests {
         scanned.keys = *scanned.keys.start()..=end;
     }
 
-    pub(crate) fn spent(
+    /// Returns the key of an id if the store may have its row, and memory may not.
+    fn stored_key(
+        &self,
+        ledger: &dyn Ledger,
+        payer: Numbered,
+        id: RequestId,
+    ) -> Option<RequestKey> {
+        let bound_us = self.newest_us.max(ledger.standing(payer).newest_id_us);
+        RequestKey::new(&payer.0, id)
+            .filter(|key| key.time_us() <= bound_us && *key > self.forgotten)
+    }
+
+    /// Returns the payment that is known to have revoked or used an id.
+    pub(crate) fn used_by(
         &self,
         reader: &dyn Reader,
-        now: u64,
-        payer: &Address,
+        ledger: &dyn Ledger,
+        payer: Numbered,
         id: RequestId,
-    ) -> Option<Spent> {
-        let (key, time_us) = (RequestKey::new(payer, id)?, id.time_us());
-        let stored = || match &self.scanned {
-            _ if time_us > self.stored_us => None,
+    ) -> Option<PaymentId> {
+        let in_memory = |id| {
+            let key = RequestKey::new(&payer.0, id)?;
+            self.ahead.get(&key).map(|(_, payment)| payment).or(self.applied.get(&key)).copied()
+        };
+        let stored = |key| match &self.scanned {
             Some(scanned) if scanned.keys.contains(&key) => scanned.rows.get(&key).copied(),
             _ => REQUESTS.get(reader, key),
         };
-        let used = self.recent_use(payer, id).or_else(stored);
-        let RequestSpan { floor_us, lowered_us, .. } = self.span;
+        // A revocation is dated so far ahead that it never leaves memory.
+        let known = in_memory(id.revoked()).or_else(|| in_memory(id));
+        known.or_else(|| stored(self.stored_key(ledger, payer, id)?))
+    }
+
+    pub(crate) fn spent(
+        &self,
+        reader: &dyn Reader,
+        ledger: &dyn Ledger,
+        now: u64,
+        payer: Numbered,
+        id: RequestId,
+    ) -> Option<Spent> {
+        let (RequestSpan { floor_us, lowered_us, .. }, time_us) = (self.span, id.time_us());
         let is_too_old = time_us <= floor_us
             || (now.saturating_add(AHEAD_US_MAX) < time_us && time_us <= lowered_us);
-        used.map(Spent::By).or(is_too_old.then_some(Spent::TooOld))
+        let used = self.used_by(reader, ledger, payer, id);
+        used.map(Spent::By).or((is_too_old && !id.is_nil()).then_some(Spent::TooOld))
     }
 
     /// Returns why this replica refuses a payment because of its id. The payment's seq must be
     /// unused, because otherwise the payment itself may be what has used the id.
-    pub(crate) fn refuses(&self, cx: &Cx<'_>, payer: &Address, payment: &Payment) -> Option<Spent> {
-        self.spent(cx.reader, cx.now, payer, payment.used_id())
-    }
-
-    /// Returns the payment that has revoked or used an id, if that is known without reading the
-    /// store. Revocations always are.
-    pub(crate) fn recent_use(&self, payer: &Address, id: RequestId) -> Option<PaymentId> {
-        let user = |id| Some(self.recent.get(&RequestKey::new(payer, id)?)?.payment);
-        user(id.revoked()).or_else(|| user(id))
+    pub(crate) fn refuses(&self, cx: &Cx<'_>, payer: Numbered, payment: &Payment) -> Option<Spent> {
+        self.spent(cx.reader, cx.ledger, cx.now, payer, payment.used_id())
     }
 
     pub(crate) fn add_applied(&mut self, payer: &Address, id: RequestId, payment: PaymentId) {
         if let Some(key) = RequestKey::new(payer, id) {
-            self.recent.insert(key, Use { payment, epoch: None });
+            self.applied.insert(key, payment);
         }
     }
 
     pub(crate) fn undo(&mut self, is_undone: impl Fn(&PaymentId) -> bool) {
-        self.recent
-            .remove_before(u64::MAX, |used| used.epoch.is_none() && is_undone(&used.payment));
+        self.applied.remove_if(is_undone);
     }
 
-    /// Records the ids of a cut whose rows are not written yet, and returns their number.
-    pub(crate) fn add_unwritten(&mut self, epoch: Epoch, payments: &[JoinedPayment]) -> u64 {
-        let mut rows = 0u64;
-        for joined in payments {
-            let Some(key) = joined.request_key() else { continue };
-            self.recent.insert(key, Use { payment: joined.id, epoch: Some(epoch) });
-            rows = rows.saturating_add(1);
+    /// Drops the ids of an earlier step's cuts from memory, because their rows can be read now.
+    pub(crate) fn begin_step(&mut self) {
+        if !self.leaving.is_empty() {
+            self.applied.shrink_to(capacity_after_cut(self.applied.len()));
+            take(&mut self.leaving).iter().for_each(|key| _ = self.applied.remove(key));
+            self.scanned = None;
         }
-        rows
+    }
+
+    /// Lets a used id leave memory with the next step, and raises its payer's bound above it.
+    fn leave(&mut self, cx: &mut Cx<'_>, payer: Numbered, key: RequestKey, payment: PaymentId) {
+        self.applied.insert(key, payment);
+        self.leaving.push(key);
+        if !cx.ledger.raise_newest_id(payer, key.time_us()) {
+            self.newest_us = self.newest_us.max(key.time_us());
+        }
     }
 
     /// Records the ids of a cut that has just been executed, in the same commit as the cut.
     pub(crate) fn add_cut(&mut self, cx: &mut Cx<'_>, epoch: Epoch, payments: &[JoinedPayment]) {
-        let rows = self.add_unwritten(epoch, payments);
-        self.span.count = self.span.count.saturating_add(rows);
-        self.ahead = self.recent.count_after(cx.now);
-        // Rewrite the adopted rows until the store shows them, because they are committed late.
-        self.adopted.retain(|row| cx.reader.get(row.column, &row.key).is_none());
-        cx.effects.writes.extend_from_slice(&self.adopted);
-        if self.adopted.is_empty() {
-            self.span.epoch = epoch;
+        cx.effects.writes.append(&mut self.adopted);
+        self.span.epoch = epoch;
+        let first_ahead = RequestKey::first_at(cx.now.saturating_add(1_000));
+        let later = self.ahead.split_off(&first_ahead);
+        for (key, (payer, payment)) in std::mem::replace(&mut self.ahead, later) {
+            self.leave(cx, payer.into(), key, payment);
+        }
+        for payments in payments.chunks(PREFETCH_MAX) {
+            cx.ledger.prefetch(&Vec::from_iter(payments.iter().map(|joined| joined.payer)));
+            for joined @ JoinedPayment { slot, id, payer, .. } in payments {
+                let Some(key) = joined.request_key() else { continue };
+                self.span.count = self.span.count.saturating_add((key > self.forgotten).into());
+                if key < first_ahead {
+                    self.leave(cx, Numbered(slot.payer, *payer), key, *id);
+                } else {
+                    self.ahead.insert(key, (slot.payer, *id));
+                    self.applied.remove(&key);
+                }
+            }
         }
         // A floor in the future would stop all payments. It can only stem from a time when a
         // quorum's clocks were ahead, so lower it once our peers have confirmed our clock. The
@@ -316,53 +304,57 @@ impl Requests {
         let latest_us = cx.now.saturating_add(AHEAD_US_MAX);
         if self.span.floor_us > latest_us && cx.is_voting() {
             self.span.lowered_us = self.span.lowered_us.max(self.span.floor_us);
-            (self.span.floor_us, self.oldest) = (latest_us, RequestKey::default());
+            self.span.floor_us = latest_us;
             self.gaps.clear();
+            self.set_forgotten(cx, self.forgotten.min(RequestKey::first_at(latest_us)));
         }
         self.store_span(cx);
+        self.forget_in(cx, AFTER_CUT_US);
     }
 
-    /// Drops old ids from memory. The store must have the rows of all cuts up to `stored`.
-    pub(crate) fn evict(&mut self, cx: &Cx<'_>, stored: Epoch) {
-        let old_us = cx.clocks.cut_us().saturating_sub(RECENT_US);
-        let is_written = |used: &Use| used.epoch.is_some_and(|epoch| epoch <= stored);
-        // A cut can include an id that is older than the ids already deleted. So move `oldest`
-        // back, or `forget` would skip its row.
-        if let Some(first_us) = self.recent.remove_before(old_us, is_written) {
-            self.oldest = self.oldest.min(RequestKey::first_at(first_us));
+    /// Returns the number of ids beyond `Params::retain_ids`. Ids that are dated ahead do not
+    /// count, because otherwise one payer could crowd out all others for good.
+    fn excess(&self, cx: &Cx<'_>) -> u64 {
+        let due = self.span.count.saturating_sub(self.ahead.len() as u64);
+        due.saturating_sub(cx.id.params.retain_ids)
+    }
+
+    fn forget_in(&mut self, cx: &mut Cx<'_>, wait_us: u64) {
+        if self.excess(cx) > 0 && !std::mem::replace(&mut self.is_forgetting, true) {
+            cx.arm(wait_us, Timer::Ids);
         }
-        (self.stored_us, self.scanned) = (self.stored_us.max(old_us), None);
     }
 
-    /// Deletes a slice of the oldest ids beyond `Params::retain_ids`, and raises the floor to the
-    /// latest of them in the same commit. Ids that are dated ahead do not count, because otherwise
-    /// one payer could crowd out all others for good.
+    /// Forgets a slice of the oldest ids, and raises the floor to the latest of them in the same
+    /// commit.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>) {
-        let excess =
-            self.span.count.saturating_sub(self.ahead).saturating_sub(cx.id.params.retain_ids);
+        self.is_forgetting = false;
         let age_us = cx.id.params.ids_kept_us_min;
         let young = RequestKey::first_at(cx.now.min(cx.clocks.cut_us()).saturating_sub(age_us));
         let old_rows = |limit| {
-            let keys = REQUESTS.scan(cx.reader).after(self.oldest).limit(limit).keys();
+            let keys = REQUESTS.scan(cx.reader).after(self.forgotten).limit(limit).keys();
             Vec::from_iter(keys.take_while(|key| *key < young))
         };
         // Look at one row first, because with a small limit the oldest row is often too young.
-        if excess == 0 || old_rows(1).is_empty() {
+        if old_rows(1).is_empty() {
             return;
         }
-        for key in old_rows(usize::try_from(excess).map_or(SLICE_ROWS, |rows| rows.min(SLICE_ROWS)))
-        {
-            if !planted(Bug::PruneWithoutFloor) {
-                self.span.floor_us = self.span.floor_us.max(key.time_us());
-            }
-            self.gaps.iter_mut().for_each(|gap| gap.floor_us = gap.floor_us.max(key.time_us()));
-            self.span.count = self.span.count.saturating_sub(1);
-            self.recent.remove(&key);
-            // Resume behind this key, because the reader shows the row until the step ends.
-            self.oldest = key;
-            cx.write(REQUESTS.delete(key));
+        let limit = usize::try_from(self.excess(cx)).map_or(SLICE_ROWS, |ids| ids.min(SLICE_ROWS));
+        let old = old_rows(limit);
+        let Some(&last) = old.last() else { return };
+        if !planted(Bug::PruneWithoutFloor) {
+            self.span.floor_us = self.span.floor_us.max(last.time_us());
         }
+        self.gaps.iter_mut().for_each(|gap| gap.floor_us = gap.floor_us.max(last.time_us()));
+        self.span.count = self.span.count.saturating_sub(old.len() as u64);
+        self.set_forgotten(cx, last);
         self.store_span(cx);
+        self.forget_in(cx, PACE_US);
+    }
+
+    fn set_forgotten(&mut self, cx: &mut Cx<'_>, last: RequestKey) {
+        self.forgotten = last;
+        cx.write(FORGOTTEN_IDS.put((), &last));
     }
 
     fn store_span(&self, cx: &mut Cx<'_>) {

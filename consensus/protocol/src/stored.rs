@@ -29,8 +29,8 @@ use smt_types::{
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Returns the key of a cut in the ledger's column `Undo`. It has only one byte, so later cuts
-/// overwrite the rows of headers that this replica has never seen certified.
+/// Returns the key of a cut in the ledger's columns for undoing it. It has only one byte, so later
+/// cuts overwrite the rows of headers that this replica has never seen certified.
 #[must_use]
 pub fn undo_key(epoch: Epoch) -> u8 {
     epoch.0.to_le_bytes()[0]
@@ -168,12 +168,19 @@ pub fn linked_header(reader: &dyn Reader, shard: ShardAddress) -> Option<Certifi
     HEADERS.get(reader, (shard, REMOTE_SHARDS.get(reader, shard)?.linked))
 }
 
-/// Looks up a payment in the indexed cuts. Returns its batch's header digest, its index in that
+/// Looks up a payment in the cuts that are kept. Returns its batch's header digest, its index in that
 /// batch, and the epoch of its cut.
 #[must_use]
 pub fn payment(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
     let (epoch, batch, index) = PAYMENTS.get(reader, *id)?;
     Some((CUT_BATCHES.get(reader, (epoch, batch))?, index, epoch))
+}
+
+/// Returns the epoch of the kept cut that has recorded a credit.
+#[must_use]
+pub fn credited(reader: &dyn Reader, id: PaymentId) -> Option<Epoch> {
+    // The index can show a row just before its cut is committed.
+    CREDITED.get(reader, id).filter(|epoch| *epoch >= pruned(reader) && CUTS.has(reader, *epoch))
 }
 
 /// Returns the id and the slot of each void payment, from the cut of `epoch` on.

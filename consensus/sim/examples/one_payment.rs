@@ -60,6 +60,7 @@ impl Network {
         let Node { store, replica, .. } = &mut self.nodes[at];
         let mut effects = Effects::default();
         replica.step(self.now, input, store, &mut effects);
+        smt_sim::store::index_at_once(&mut effects);
         store.write(&effects.writes);
         if effects.sync {
             store.sync();

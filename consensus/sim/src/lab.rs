@@ -6,7 +6,7 @@ use crate::machine::{Machine, PACE_US, answer_follower, ask_for_news};
 use crate::random::Random;
 use crate::shape::{NETWORK, Owner, START_US, Shape, shape};
 use crate::state_sync::Fetched;
-use crate::store::Store;
+use crate::store::{Store, index_at_once};
 use crate::watch::{Broken, Watch};
 use smt_consensus::config::Params;
 use smt_consensus::executor::Job;
@@ -365,6 +365,7 @@ impl Lab {
         let mut effects = Effects::default();
         let was = replica.me();
         replica.step(self.now.saturating_add_signed(at.ahead_us), input, &at.store, &mut effects);
+        index_at_once(&mut effects);
         let (follows, is_rotated) =
             (was.is_follower() && replica.me() == was, at.machine.is_rotated(replica.committee()));
         if let Some(watch) = self.watch.as_mut().filter(|_| self.broken.is_none()) {

@@ -44,7 +44,9 @@ pub fn simulate(seed: u64, options: Options) -> Outcome {
     let mut world = World::new(seed, options);
     let ran = guarded(|| world.run()).and_then(|()| {
         let readable = world.stores().try_for_each(|(_, store)| store.check_readable());
-        readable.map_err(|row| ("rows are readable", row.to_string()))
+        readable.map_err(|row| ("rows are readable", row.to_string()))?;
+        let differing = world.stores().find_map(|(_, store)| store.unrepeatable_cut());
+        differing.map_or(Ok(()), |epoch| Err(("the index can be made again", epoch.to_string())))
     });
     let verdict = match ran {
         Err((name, what)) => Verdict::Failed(name, what),

@@ -5,12 +5,32 @@
 
 use crate::random::Random;
 use crate::shape::Shape;
+use smt_consensus::index::{self, CutRows};
 use smt_consensus::ports::{Column, Reader, Unreadable, Write};
-use smt_consensus::stored;
-use smt_types::ShardAddress;
+use smt_consensus::{Effects, stored};
+use smt_types::{Epoch, ShardAddress};
 use std::collections::BTreeMap;
 
 type Undo = Vec<(Column, Vec<u8>, Option<Vec<u8>>)>;
+
+/// Turns the index rows of a step's cuts into plain writes, so that they are durable with their cut.
+/// They then stay for ever, which is the worst that a node's store may do.
+pub fn index_at_once(effects: &mut Effects) {
+    for write in effects.writes.iter_mut().filter(|write| write.column == Column::Unindexed) {
+        write.column = Column::Indexed;
+    }
+    for cut in effects.index.drain(..) {
+        for column in index::COLUMNS {
+            let rows = cut.rows.range(&[column as u8], &[column as u8 + 1]);
+            let write = |(key, value): (&[u8], &[u8])| Write {
+                column,
+                key: key[1..].to_vec(),
+                value: Some(value.to_vec()),
+            };
+            effects.writes.extend(rows.map(write));
+        }
+    }
+}
 
 /// The disk of one replica.
 #[derive(Clone, Debug, Default)]
@@ -95,6 +115,23 @@ impl Store {
             rows.try_for_each(|(key, value)| typed.decode(key, value).map(drop))?;
         }
         Ok(())
+    }
+
+    /// Makes the index rows of each kept cut again, as a node does after a crash. Returns an epoch
+    /// for which they differ from those that the cut itself has made.
+    #[must_use]
+    pub fn unrepeatable_cut(&self) -> Option<Epoch> {
+        let listed = Vec::from_iter(stored::PAYMENTS.scan(self).values());
+        let mut cuts = stored::INDEXED.scan(self).from(stored::pruned(self)).rows();
+        cuts.find_map(|(epoch, manifest)| {
+            let mut again = Effects::default();
+            again.index.push(CutRows::read(self, epoch, manifest));
+            index_at_once(&mut again);
+            let is_same = |row: &Write| self.get(row.column, &row.key) == row.value;
+            let made = again.writes.iter().filter(|row| row.column == Column::Payment).count();
+            let listed = listed.iter().filter(|it| it.0 == epoch).count();
+            (made != listed || !again.writes.iter().all(is_same)).then_some(epoch)
+        })
     }
 
     /// Entries of a column.

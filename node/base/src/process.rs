@@ -74,8 +74,8 @@ pub fn block_on<T>(
     result
 }
 
-/// Raises the limit for open files. A replica needs about 25, so the usual limit of 1,024 allows
-/// only 40 replicas or a few hundred clients.
+/// Raises the limit for open files. A replica needs about 25, and one for each table of its index.
+/// So the usual limit of 1,024 allows at most 40 replicas, or a few hundred clients.
 pub fn raise_open_files() {
     if let Err(error) = rlimit::increase_nofile_limit(OPEN_FILES_WANTED) {
         tracing::warn!(%error, "cannot raise the limit for open files");

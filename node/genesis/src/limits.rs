@@ -9,7 +9,7 @@ use smt_types::{Amount, Genesis, Limits, Prices};
 
 /// Memory that an account takes at each replica of its shard, in bytes. A test of the ledger
 /// measures it.
-const ACCOUNT_BYTES: u64 = 225;
+const ACCOUNT_BYTES: u64 = 260;
 
 /// The storage units of the two built-in objects together.
 const BUILT_IN_UNITS: u64 = 512;
@@ -300,7 +300,7 @@ mod tests {
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
         assert!(text.contains("14 GiB of memory") && text.contains("70 GiB of disk"), "{text}");
         assert!(
-            text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"),
+            text.contains("744 MiB for each million") && text.contains("--retain-bytes 35GiB"),
             "{text}"
         );
         assert!(Bounds::of(&free.genesis()).is_none());
@@ -336,7 +336,7 @@ mod tests {
         let text = explain(&usual, Amount(9_010_000_000_000));
         assert!(
             text.contains("units of 64 KiB in each shard, 2 GiB")
-                && text.contains("1980 KiB a day"),
+                && text.contains("2288 KiB a day"),
             "{text}"
         );
         assert!(

@@ -85,6 +85,8 @@ mod rpc_server;
 mod settings;
 mod store_errors;
 #[cfg(target_os = "linux")]
+mod store_index;
+#[cfg(target_os = "linux")]
 mod store_migration;
 #[cfg(target_os = "linux")]
 mod store_power_loss;

@@ -196,6 +196,23 @@ fn proven(net: &Net, endpoint: &Endpoint, person: &Person) -> (u64, u64) {
 }
 
 #[test]
+fn a_payment_that_has_left_memory_gets_its_receipt_again_and_its_rival_is_refused() {
+    let net = &Local::start(1, 4, 100).net;
+    let [payer, payee] = net.pair(net.shards()[0]);
+    let [paid, rival] = [5, 6].map(|amount| net.sign(&payer, 0, &payee, amount));
+    net.endpoints[0].pay(&paid, WaitFor::Snapshotted);
+    let epoch = net.endpoints[0].info().unwrap().epoch.0;
+    for endpoint in &net.endpoints {
+        endpoint.wait_epoch(epoch + 10);
+        let again = endpoint.submit(&paid, WaitFor::Final, LONG_MS).unwrap();
+        assert_eq!(again.stage, Stage::Snapshotted);
+        net.check_final(&paid, &again);
+        let refused = endpoint.submit(&rival, WaitFor::Final, LONG_MS).unwrap_err();
+        assert_eq!(refused.kind(), Some(smt_api::ErrorKind::SeqUsed));
+    }
+}
+
+#[test]
 #[ignore = "slow: scripts/test networks"]
 fn every_endpoint_serves_every_shard() {
     let mut rng = Rng(seed("every_endpoint_serves_every_shard", 3));

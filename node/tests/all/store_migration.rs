@@ -2,6 +2,7 @@
 
 use crate::support::dropsync::Disk;
 use crate::support::net::copy;
+use smt_consensus::index::COLUMNS as INDEX;
 use smt_store::{
     Column, Durability, FORMAT_VERSION, KeyRange, Order, Store, StoreContext, StoreError, WriteSet,
 };
@@ -18,6 +19,9 @@ const VERSION_2: &str = include_str!("../vectors/store/version-2.txt");
 const DECODED: &str = include_str!("../vectors/store/decoded.txt");
 
 const IDENTITY: &[u8] = b"an old store";
+
+/// The rows that opening adds, to index the frozen cuts that have no index yet.
+const ADDED: usize = 26;
 
 type Row = (Column, Vec<u8>, Vec<u8>);
 
@@ -90,14 +94,17 @@ fn every_kind_of_row_of_version_1_still_means_the_same() {
     let (dir, old) = (tempfile::tempdir().unwrap(), parse(VERSION_1));
     create_old(dir.path(), &old);
     let store = open(dir.path()).unwrap();
-    assert_eq!(rows_of(&store).len(), old.len());
+    assert_eq!(rows_of(&store).len(), old.len() + ADDED);
     let mut new = WriteSet::new();
     parse(VERSION_2).iter().for_each(|(column, key, value)| new.put(*column, key, value));
     store.commit(new, Durability::Synced).unwrap();
     let mut lines = BTreeSet::new();
     for typed in smt_replica::all_rows() {
         let column = typed.column();
-        let rows = store.scan(column, &KeyRange::all(), Order::Ascending, usize::MAX).unwrap();
+        let mut rows = store.scan(column, &KeyRange::all(), Order::Ascending, usize::MAX).unwrap();
+        if column == Column::CutBatch || INDEX.contains(&column) {
+            rows.retain(|(key, value)| old.contains(&(column, key.clone(), value.clone())));
+        }
         assert!(!rows.is_empty(), "no frozen row becomes one of column {column:?}");
         let decode = |(key, value): &(Vec<u8>, Vec<u8>)| {
             typed.decode(key, value).unwrap_or_else(|row| panic!("{row}. {ADVICE}"))
@@ -152,7 +159,7 @@ fn a_damaged_store_of_version_1_is_not_called_unreleased() {
         let (dir, mut rows) = (tempfile::tempdir().unwrap(), parse(VERSION_1));
         rows.iter_mut().filter(|row| row.0 == damaged).for_each(|row| row.2.truncate(9));
         create_old(dir.path(), &rows);
-        assert_eq!(rows_of(&open(dir.path()).unwrap()).len(), rows.len());
+        assert_eq!(rows_of(&open(dir.path()).unwrap()).len(), rows.len() + ADDED);
     }
 }
 
@@ -177,7 +184,7 @@ fn a_conversion_survives_a_kill_and_a_power_loss_at_every_sync() {
     let old = tempfile::tempdir().unwrap();
     create_old(old.path(), &rows);
     let expected = rows_of(&Store::examine(old.path(), &context()).unwrap().store);
-    assert_eq!(expected.len(), rows.len());
+    assert_eq!(expected.len(), rows.len() + ADDED);
 
     let (mut half_done, mut has_finished) = (0, false);
     for sync in 1.. {
@@ -201,7 +208,8 @@ fn a_conversion_survives_a_kill_and_a_power_loss_at_every_sync() {
                 let text = version_file(&dir);
                 let as_current = text.replace("version 1", &format!("version {FORMAT_VERSION}"));
                 fs::write(dir.join("store/VERSION"), as_current).unwrap();
-                let found = rows_of(&Store::examine(&dir, &context()).unwrap().store);
+                let mut found = rows_of(&Store::examine(&dir, &context()).unwrap().store);
+                found.retain(|row| !INDEX.contains(&row.0) || rows.contains(row));
                 assert!(BTreeSet::from_iter(&found) == BTreeSet::from_iter(&rows), "sync {sync}");
                 fs::write(dir.join("store/VERSION"), text).unwrap();
             }

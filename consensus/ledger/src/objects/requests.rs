@@ -18,14 +18,12 @@
 
 use super::state::{Bytes, Changes, States, decode, ledger_key};
 use smt_consensus::planted::{Bug, planted};
-use smt_types::{Address, Canonical, PaymentId, RequestId};
+pub use smt_consensus::ports::UsedId;
+use smt_types::{Address, Canonical, RequestId};
 
 /// The maximum number of rows that one cut deletes, so that ids with the same date cannot make one
 /// cut slow. Rows that stay longer do no harm.
 const DELETED_MAX: usize = 65_536;
-
-/// A request id, the payer that has used it, and the payment with which it did.
-pub type UsedId = (RequestId, Address, PaymentId);
 
 pub(super) fn ahead_key(id: &RequestId, payer: &Address) -> Bytes {
     ledger_key(b'd', &[&id.0, &payer.0])

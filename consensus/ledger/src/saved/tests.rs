@@ -6,6 +6,9 @@ use smt_consensus::{Column, Unreadable};
 use smt_types::{Amount, Domain, Seq, hash};
 use std::collections::BTreeMap;
 
+/// The cuts that can be undone.
+const OPEN: usize = 2;
+
 /// Accounts with their log, and a plain map as the model.
 struct Shard {
     trie: Trie,
@@ -75,7 +78,7 @@ impl Shard {
             };
         }
         let mut writes = Vec::new();
-        self.saved.save(&changed, &self.trie, &mut writes);
+        self.saved.save(&changed, &self.trie, OPEN, &mut writes);
         let bytes = writes
             .iter()
             .map(|write| write.key.len() + write.value.as_ref().map_or(0, Vec::len))
@@ -104,11 +107,13 @@ impl Shard {
 }
 
 #[test]
-fn the_rows_give_the_state_after_every_cut() {
+fn the_rows_give_the_state_after_every_cut_and_before_the_open_ones() {
     for accounts in [0, 1, 64, 65, 1_024, 1_025, 3_000] {
-        let mut shard = Shard::new(accounts);
+        let (mut shard, mut before) = (Shard::new(accounts), VecDeque::new());
         shard.restart();
         for cut in 0..150 {
+            before.push_front((shard.saved.extent.end, shard.model.clone()));
+            before.truncate(OPEN);
             let count = [0, 1, 3, 70, 1, 1, 400][usize::try_from(cut % 7).unwrap()];
             let random = |index: u64| {
                 u64::from_le_bytes(address(cut << 32 | index).0[..8].try_into().unwrap())
@@ -121,6 +126,10 @@ fn the_rows_give_the_state_after_every_cut() {
                 objects.map(|number| (object_near(&address(number), number), account(cut % 2))),
             ));
             shard.restart();
+            for (end, model) in &before {
+                let found = shard.saved.accounts_before(*end, &shard).unwrap();
+                assert!(found.into_iter().eq(model.clone()), "{accounts} accounts, cut {cut}");
+            }
         }
         assert!(shard.saved.extent.first > 0, "no row was deleted among {accounts} accounts");
     }
@@ -153,14 +162,14 @@ fn no_cut_writes_more_than_four_times_the_median(accounts: u64) {
     let payments = |cut: u64| {
         (0..load).map(move |index| (address((cut * load + index) * 7_919 % accounts), account(cut)))
     };
-    let mut bytes: Vec<usize> = (0..150).map(|cut| shard.cut(payments(cut))).collect();
+    let mut bytes: Vec<usize> = (0..600).map(|cut| shard.cut(payments(cut))).collect();
     bytes.sort_unstable();
     let (median, largest) = (bytes[bytes.len() / 2], bytes[bytes.len() - 1]);
     println!(
         "{accounts} accounts: the median cut has written {median} bytes, and the largest {largest}"
     );
     assert!(
-        largest <= 4 * median && shard.overhead() < 2.1,
+        largest <= 4 * median && shard.overhead() < 5.1,
         "{largest} and {median} bytes; {}",
         shard.overhead()
     );

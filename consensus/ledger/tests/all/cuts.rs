@@ -183,7 +183,7 @@ fn slices_do_not_show() {
         let (mut own, mut writes, mut steps) = (start.clone(), Vec::new(), 1);
         let arrivals = own.begin_cut(&cut, &payments, &[], slice).unwrap();
         let snapshot = loop {
-            if let Some(snapshot) = own.continue_cut(&mut writes) {
+            if let Some(snapshot) = own.continue_cut(1, &mut writes) {
                 break snapshot;
             }
             steps += 1;

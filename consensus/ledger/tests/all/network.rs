@@ -209,7 +209,7 @@ impl Network {
             let mut writes = Vec::new();
             let slice = 1 + self.random.below(8);
             let mut arrivals = replica.begin_cut(&value, &payments, &credits, slice).unwrap();
-            let snapshot = std::iter::repeat_with(|| replica.continue_cut(&mut writes))
+            let snapshot = std::iter::repeat_with(|| replica.continue_cut(1, &mut writes))
                 .find_map(|done| done)
                 .unwrap();
             assert_eq!(snapshot.displaced, []);

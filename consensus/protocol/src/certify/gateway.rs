@@ -61,6 +61,8 @@ impl Certify {
         cx.out(Effect::Reply(token, id, answer));
     }
 
+    /// Returns the stage of a payment that is in memory or void. It does not search the index,
+    /// because anybody could make the core do that for free.
     pub(crate) fn stage_of(
         &self,
         reader: &dyn Reader,
@@ -71,7 +73,7 @@ impl Certify {
         // A payment can be in a cut only if its seq is below the payer's next seq as of the newest
         // cut. Checking this first means that only late resubmissions cost a disk read.
         let is_passed = slot.seq < ledger.cut_seq(&slot.payer);
-        if is_passed && self.index.joined(reader, id).is_some() {
+        if is_passed && self.slots.get(slot).is_some_and(|entry| entry.applied == Some(*id)) {
             return Some(Stage::Snapshotted);
         }
         if is_passed && stored::VOIDS.get(reader, *id).is_some() {
@@ -150,7 +152,7 @@ impl Certify {
         // voided since, and a liar may have been among them.
         let is_recent = |at: &u64| cx.now.saturating_sub(*at) < cx.id.params.expire_us;
         let refused = self.locks.refused_at(&slot.payer, id).filter(is_recent);
-        let own = self.index.requests.refuses(cx, &slot.payer, payment);
+        let own = self.requests.refuses(cx, slot.payer.into(), payment);
         Some(match own.or(refused.map(|_| Spent::TooOld))? {
             Spent::By(by) => Reject::IdUsed { id: payment.request, by },
             Spent::TooOld => Reject::IdTooOld { id: payment.request },
@@ -327,7 +329,7 @@ impl Certify {
             let (id, used) = (pending.payment.payment.request, pending.payment.payment.used_id());
             let is_repeated =
                 !id.is_nil() && (taken.contains(&id.revoked()) || !taken.insert(used));
-            match self.index.requests.recent_use(&payer, used) {
+            match self.requests.used_by(cx.reader, cx.ledger, payer.into(), used) {
                 Some(by) => {
                     self.give_up(cx, &slot, Reject::IdUsed { id, by });
                     self.line_up(cx, payer);
@@ -357,7 +359,6 @@ impl Certify {
             return;
         };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return };
-        let leaves: Vec<Digest> = payments.iter().map(SignedPayment::leaf).collect();
         let me = cx.me();
         let header = BatchHeader {
             network: cx.id.network.id,
@@ -365,7 +366,7 @@ impl Certify {
             committee: cx.id.committee.digest(),
             gateway: me.replica,
             number: self.next_number,
-            root: batch::root(&leaves),
+            root: batch::root(&batch::leaves(&payments)),
             count,
             lamport,
             dense,

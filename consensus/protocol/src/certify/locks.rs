@@ -120,10 +120,8 @@ impl Certify {
     pub(crate) fn lock(&mut self, cx: &mut Cx<'_>, digest: &Digest, bits: &Bitmap) {
         let Some(state) = self.batches.get_mut(digest).filter(|_| !bits.is_empty()) else { return };
         state.locked.join(bits);
-        for (_, id, slot) in bits.iter().filter_map(|index| state.item(index)) {
-            if let Some(entry) = self.slots.get_mut(&slot) {
-                entry.lock = Some(id);
-            }
+        for (index, id) in (0..).zip(&state.ids).filter(|(index, _)| bits.get(*index)) {
+            self.slots.of_mut((state.page, index)).lock = Some(*id);
         }
         cx.arm(cx.id.jitter(digest, cx.wait_us(Wait::Lock)), Timer::Locks(*digest));
     }
@@ -188,7 +186,7 @@ impl Certify {
             };
             // An account is gone if a cut has voided the payment that created it.
             if self.locks.refused_at(&payer, &id).is_some()
-                || self.index.requests.refuses(cx, &payer, &payment.payment).is_some()
+                || self.requests.refuses(cx, payer.into(), &payment.payment).is_some()
                 || cx.ledger.account(&payer).is_none()
             {
                 break;

@@ -31,9 +31,9 @@ fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
 impl Certify {
     /// Resets the state for the next committee, whose first epoch is `open_epoch`.
     pub(crate) fn begin_committee(&mut self, cx: &mut Cx<'_>, open_epoch: Epoch) {
-        let Certify { mempool, mut index, flush_at, .. } = std::mem::take(self);
-        index.requests.undo(|_| true);
-        *self = Certify { mempool, index, flush_at, open_epoch, ..Certify::default() };
+        let Certify { mempool, mut requests, flush_at, .. } = std::mem::take(self);
+        requests.undo(|_| true);
+        *self = Certify { mempool, requests, flush_at, open_epoch, ..Certify::default() };
         self.restore(cx);
     }
 
@@ -165,7 +165,7 @@ impl Certify {
                 cx.effects.writes.extend(stored::forget(stored::FORGOTTEN, &header, decided));
                 continue;
             };
-            let joined = |index| self.index.joined(cx.reader, &batch.payment(index)?.payment.id());
+            let joined = |index| stored::payment(cx.reader, &batch.payment(index)?.payment.id());
             let taken = Bitmap::from_fn(header.count, |index| {
                 joined(index).is_some_and(|(through, ..)| through == digest)
             });

@@ -124,7 +124,7 @@ impl Certify {
         let (mut payments, mut forks) = (Vec::with_capacity(state.slots.len()), Vec::new());
         for index in fresh.iter() {
             let Some(known @ Known { slot, id, .. }) = state.known(index) else { continue };
-            let Some(entry) = slots.get_mut(&slot) else { continue };
+            let entry = slots.of_mut((state.page, index));
             match entry.certified {
                 None => (entry.certified, entry.certified_at) = (Some(id), Some((digest, index))),
                 Some(other) if other == id => {
@@ -203,7 +203,7 @@ impl Certify {
             }
             Err(ApplyError::Seq { .. }) => return false,
         }
-        self.index.requests.add_applied(&payer, payment.payment.used_id(), id);
+        self.requests.add_applied(&payer, payment.payment.used_id(), id);
         self.mark_applied(&slot, id);
         self.remove_from_mempool(cx, &slot, &id);
         if is_final {
@@ -216,18 +216,12 @@ impl Certify {
     /// the money.
     fn credit(&mut self, cx: &mut Cx<'_>, digest: &Digest, index: u16) {
         let Certify { batches, slots, .. } = self;
-        let Some(payment) = batches.get(digest).and_then(|state| state.known(index)) else {
-            return;
-        };
-        let payee = payment.payment.payee;
-        if !cx.me().shard.contains(&payee) {
+        let Some(state) = batches.get(digest) else { return };
+        let Some(payment) = state.known(index) else { return };
+        let (payee, entry) = (payment.payment.payee, slots.of_mut((state.page, index)));
+        if !cx.me().shard.contains(&payee) || entry.credited || entry.applied != Some(payment.id) {
             return;
         }
-        let Some(entry) =
-            slots.get_mut(&payment.slot).filter(|e| !e.credited && e.applied == Some(payment.id))
-        else {
-            return;
-        };
         entry.credited = true;
         cx.ledger.credit(payment);
         if self.unfunded.remove(&payee) {

@@ -124,6 +124,23 @@ impl Slots {
         self.cells.find(self.hasher.hash_one(slot), is_its).copied()
     }
 
+    /// Returns where the state of a live payment's slot lies. That is usually the payment's own
+    /// cell, which takes no look-up.
+    fn home(&self, cell: Cell) -> Cell {
+        let (slot, state) = at(&self.pages, cell);
+        if state.positions.is_empty() { self.cell(slot).unwrap_or(cell) } else { cell }
+    }
+
+    /// Returns the state of the slot of the payment in `cell`, whose batch must be live.
+    pub(crate) fn of(&self, cell: Cell) -> &SlotState {
+        &at(&self.pages, self.home(cell)).1
+    }
+
+    pub(crate) fn of_mut(&mut self, cell: Cell) -> &mut SlotState {
+        let home = self.home(cell);
+        state_at(&mut self.pages, home)
+    }
+
     pub(crate) fn get(&self, slot: &Slot) -> Option<&SlotState> {
         Some(&at(&self.pages, self.cell(slot)?).1)
     }

@@ -5,13 +5,14 @@
 //! across restarts. A vote is sent with *advice*: unsigned reasons for the payments that the voter
 //! refuses.
 
+use super::slots::SlotState;
 use super::{BatchState, Certify};
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
-use crate::ports::{Known, RequestKey};
+use crate::ports::Known;
 use crate::table::Table;
 use crate::timeouts::Wait;
 use crate::verify::verified::BatchPayments;
@@ -22,7 +23,6 @@ use smt_types::message::{Message, NodeId, VoteRefusal};
 use smt_types::vote::Vote;
 use smt_types::{
     Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, RequestId, Seq, Signature,
-    SignedPayment, Slot,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -266,11 +266,11 @@ impl Certify {
             // A payment applied through another batch, or in a cut, counts as applied in this one
             // too.
             let passed = state.is_passed(cx.ledger, index);
-            let joined = if passed { self.index.joined(cx.reader, &id) } else { None };
+            let joined = if passed { stored::payment(cx.reader, &id) } else { None };
             if passed {
                 state.passed.set(index);
             }
-            let Some(entry) = self.slots.get_mut(&slot) else { continue };
+            let entry = self.slots.of_mut((page, index));
             if let Some(locked) = self.locks.stored_payment(cx.reader, &slot) {
                 entry.lock = Some(locked.payment.id());
             }
@@ -318,11 +318,7 @@ impl Certify {
     pub(crate) fn vote_on(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway: NodeId) {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
-        let items = (0..state.count()).filter_map(|index| state.item(index));
-        let key = |(signed, _, slot): (&SignedPayment, _, Slot)| {
-            RequestKey::new(&slot.payer, signed.payment.used_id())
-        };
-        self.index.requests.read_ahead(cx, items.filter_map(key));
+        self.requests.read_ahead(cx, (0..state.count()).filter_map(|index| state.known(index)));
         let stamp = Stamp::new(header.lamport, header.dense);
         // The limit for advancing our clocks is half of that for voting, so that peers still vote
         // for what we stamp next.
@@ -338,8 +334,9 @@ impl Certify {
             header.number,
             header.gateway
         );
-        for (_, id, slot) in bits.iter().filter_map(|index| state.item(index)) {
-            let lock = self.slots.get(&slot).and_then(|entry| entry.lock);
+        for index in bits.iter() {
+            let Some((_, id, slot)) = state.item(index) else { continue };
+            let lock = self.slots.of((state.page, index)).lock;
             invariant!(lock.is_none_or(|lock| lock == id), "{id} breaks the lock on {slot:?}");
             invariant!(!self.frozen.contains(&slot), "{id} gets a vote at the frozen {slot:?}");
         }
@@ -392,9 +389,9 @@ impl Certify {
             // Never vote for a payer's second payment with one id (rule "once" in protocol.md).
             let is_spent = || {
                 [used, used.revoked()].iter().any(|id| accepted.contains_key(&(slot.payer, *id)))
-                    || self.index.requests.refuses(cx, &slot.payer, payment).is_some()
+                    || self.requests.refuses(cx, known.payer(), payment).is_some()
             };
-            match self.judge_payment(cx, known, before) {
+            match self.judge_payment(cx, known, self.slots.of((state.page, index)), before) {
                 Ok(_) if is_spent() => advice.push((index, VoteRefusal::SpentId)),
                 Ok(after) => {
                     if !used.is_nil() && !planted(Bug::IgnoreIdsInBatch) {
@@ -418,6 +415,7 @@ impl Certify {
         &self,
         cx: &Cx<'_>,
         Known { slot, id, payment, .. }: Known<'_>,
+        entry: &SlotState,
         (next, balance): (Seq, Amount),
     ) -> Result<(Seq, Amount), VoteRefusal> {
         let network = &cx.id.network;
@@ -426,26 +424,20 @@ impl Certify {
         if !is_for_this_shard {
             return Err(VoteRefusal::Frozen);
         }
-        let entry = self.slots.get(&slot);
-        let is_void = entry.is_some_and(|entry| entry.void);
-        if is_void {
+        if entry.void {
             return Err(VoteRefusal::SeqPassed(next));
         }
         if self.is_frozen(&slot) {
             return Err(VoteRefusal::Frozen);
         }
-        let is_certified =
-            entry.is_some_and(|entry| entry.certified == Some(id) || entry.applied == Some(id));
-        if is_certified {
+        if entry.certified == Some(id) || entry.applied == Some(id) {
             return Err(VoteRefusal::Certified);
         }
         let conflict = || {
             let other = self.payment_at(cx.reader, &slot, |other| *other != id);
             other.map_or(VoteRefusal::Frozen, |other| VoteRefusal::Locked(Box::new(other)))
         };
-        let is_other_certified =
-            entry.is_some_and(|entry| entry.forked || entry.certified.is_some());
-        if is_other_certified {
+        if entry.forked || entry.certified.is_some() {
             return Err(conflict());
         }
         if slot.seq < next {
@@ -456,7 +448,7 @@ impl Certify {
         }
         // Never vote for two payments at one slot. Any two quorums share an honest voter, so this
         // is what keeps both from being certified (rule "lock" in protocol.md).
-        let is_other_locked = entry.and_then(|entry| entry.lock).is_some_and(|lock| lock != id);
+        let is_other_locked = entry.lock.is_some_and(|lock| lock != id);
         if is_other_locked && !planted(Bug::IgnoreLock) {
             return Err(conflict());
         }

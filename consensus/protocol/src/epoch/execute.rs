@@ -11,10 +11,10 @@ use super::{OPEN_HEADERS_MAX, OpenHeader};
 use crate::certify::{Certify, Position};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
-use crate::index::UnindexedCut;
+use crate::index::CutContents;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
-use crate::ports::{Arrivals, Joined, JoinedPayment, Known};
+use crate::ports::{Arrivals, Joined, JoinedPayment, Known, history_order};
 use crate::{invariant, stored};
 use smt_types::credit::Credit;
 use smt_types::cut::{Decision, Phase};
@@ -58,14 +58,7 @@ impl<'a> Named<'a> {
 
     fn joined(&self, joined: &Joined) -> Option<JoinedPayment> {
         let index = usize::try_from(joined.index).ok()?;
-        let payment = self.payments.get(index)?.payment;
-        Some(JoinedPayment {
-            slot: joined.slot,
-            id: joined.id,
-            payee: payment.payee,
-            request: payment.used_id(),
-            position: *self.positions.get(index)?,
-        })
+        Some(JoinedPayment::new(self.payments.get(index)?, *self.positions.get(index)?))
     }
 }
 
@@ -125,18 +118,21 @@ impl Parts {
         let Some(credits) = channels.credits_of(value) else { return };
         let named = Named::of(certify, value);
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
-            Ok(Arrivals { joined, paid, fees }) => {
+            Ok(Arrivals { joined, mut paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
-                epoch.executing = Some(UnindexedCut::new(
-                    cx.me().shard,
-                    value.epoch,
-                    named.batches,
+                paid.sort_by(history_order);
+                epoch.executing = Some(CutContents {
+                    shard: cx.me().shard,
+                    epoch: value.epoch,
+                    batches: named.batches,
                     payments,
-                    credits,
+                    consumed: credits,
                     paid,
-                    fees.map(|(to, sum)| Credit::of_fees(value.network, to, value.epoch, sum)),
-                ));
+                    fees: fees
+                        .map(|(to, sum)| Credit::of_fees(value.network, to, value.epoch, sum)),
+                    has_histories: cx.id.params.account_histories,
+                });
                 match epoch.announced {
                     Some(Reconfiguration::Rules(rules)) => cx.ledger.change_rules(rules),
                     Some(Reconfiguration::Budgets(budgets)) => cx.ledger.change_budgets(budgets),
@@ -158,10 +154,10 @@ impl Parts {
     /// its header and begins the next epoch.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, channels, order, .. } = self;
-        let Some(unindexed) = epoch.executing.take() else { return };
-        let mut writes = Vec::new();
-        let Some(snapshot) = cx.ledger.continue_cut(&mut writes) else {
-            epoch.executing = Some(unindexed);
+        let Some(contents) = epoch.executing.take() else { return };
+        let (mut writes, open) = (Vec::new(), epoch.open_headers.len().saturating_add(1));
+        let Some(snapshot) = cx.ledger.continue_cut(open, &mut writes) else {
+            epoch.executing = Some(contents);
             let slice =
                 if epoch.claimed > epoch.current() { 0 } else { cx.id.params.cut_slice as u64 };
             cx.arm(slice.saturating_mul(PAUSE_US_PER_ACCOUNT).max(PACE_US), Timer::Execute);
@@ -207,19 +203,20 @@ impl Parts {
             epoch.decided
         );
         // Accounts that have received money may now be able to fund their own certified payments.
-        let mut joined: Vec<(_, Position)> = Vec::with_capacity(unindexed.payments().len());
-        joined.extend(unindexed.positions());
-        certify.close_slots(cx, &unindexed);
+        let mut joined: Vec<(_, Position)> = Vec::with_capacity(contents.payments.len());
+        joined.extend(contents.positions());
+        certify.close_slots(cx, &contents);
         certify.unlock(cx, value, &snapshot.displaced);
-        let payment = |credit: &Credit| (credit.payment, credit.payee, credit.amount);
-        let credited: Vec<_> = unindexed.credits().map(payment).collect();
+        let payment = |(.., credit): (_, _, &Credit)| (credit.payment, credit.payee, credit.amount);
+        let credited: Vec<_> = contents.credits().map(payment).collect();
         credited.iter().for_each(|(_, payee, _)| certify.line_up(cx, *payee));
         if !credited.is_empty() {
             cx.event(Event::Credited(value.epoch, credited));
         }
-        unindexed.paid().iter().for_each(|credit| certify.queue_for_apply(credit.payee));
-        unindexed.fee_account().into_iter().for_each(|account| certify.queue_for_apply(account));
-        certify.index.add_cut(cx, unindexed);
+        let paid = contents.paid.iter().chain(&contents.fees);
+        paid.for_each(|credit| certify.queue_for_apply(credit.payee));
+        certify.requests.add_cut(cx, value.epoch, &contents.payments);
+        contents.store(cx);
         certify.close_batches(cx, value);
         certify.note_passed(cx);
         cx.clocks.execute(cx.now, &decision);
@@ -275,15 +272,21 @@ impl Parts {
 }
 
 impl Certify {
-    fn close_slots(&mut self, cx: &mut Cx<'_>, unindexed: &UnindexedCut) {
+    fn close_slots(&mut self, cx: &mut Cx<'_>, contents: &CutContents) {
         // Go through the payments batch by batch, because that is their order in memory.
-        let mut payments = Vec::from_iter(unindexed.payments().iter().map(|it| (it.position, it)));
+        let mut payments = Vec::from_iter(contents.payments.iter().map(|it| (it.position, it)));
         payments.sort_unstable_by_key(|(position, _)| *position);
-        for (_, JoinedPayment { slot, id, payee, .. }) in payments {
+        let page = |digest| Some(self.batches.get(digest)?.page);
+        let pages = Vec::from_iter(contents.batches.iter().map(page));
+        for ((batch, index), JoinedPayment { slot, id, payee, .. }) in payments {
             // The money may fund a payment of the payee that we have voted for and must retry.
             self.locks.wake_if_sleeping(cx, *payee);
-            // The slot has no state if the payment was only on the shelf.
-            if let Some(entry) = self.slots.get_mut(slot) {
+            let entry = match pages.get(usize::from(batch)).copied().flatten() {
+                Some(page) => Some(self.slots.of_mut((page, index))),
+                // The payment is from the shelf, and its slot may have no state.
+                None => self.slots.get_mut(slot),
+            };
+            if let Some(entry) = entry {
                 entry.certified.get_or_insert(*id);
                 entry.credited = true;
                 if entry.applied == Some(*id) {

@@ -264,7 +264,9 @@ impl Parts {
         // Delete the cut's undo record, because a restart of the network never undoes a certified
         // cut. If the header is very late, a newer cut has reused the record's key.
         if state.decided.0.saturating_sub(epoch.0) <= u8::MAX.into() {
-            cx.write(Write::delete(Column::Undo, vec![stored::undo_key(epoch)]));
+            for column in [Column::Undo, Column::AccountLogEnd] {
+                cx.write(Write::delete(column, vec![stored::undo_key(epoch)]));
+            }
         }
         let mut by_batch: BTreeMap<Digest, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for (id, (batch, index)) in open.joined {

@@ -82,7 +82,7 @@ impl Certify {
         }
         if !displaced.is_empty() {
             let undone: BTreeSet<&PaymentId> = displaced.iter().map(|(_, id)| id).collect();
-            self.index.requests.undo(|id| undone.contains(id));
+            self.requests.undo(|id| undone.contains(id));
         }
         for (slot, id) in displaced {
             if self.is_final(slot, id) {

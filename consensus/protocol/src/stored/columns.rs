@@ -86,11 +86,13 @@ crate::declare_rows! {
     /// The other shards of which the store has headers.
     pub REMOTE_SHARDS in Other: ShardAddress => RemoteShard;
 
-    /// The cuts whose rows in `PAYMENTS`, `HISTORY` and `CREDITED` are not all written.
-    pub(crate) UNINDEXED in Unindexed: Epoch => Manifest;
-    /// The cuts whose rows are all written, so that pruning can find those.
-    pub(crate) INDEXED in Indexed: Epoch => Manifest;
-    /// The batches of an indexed cut, by short numbers with which other rows can name them.
+    /// The cuts whose [index rows](crate::index) are not durable yet.
+    pub UNINDEXED in Unindexed: Epoch => Manifest;
+    /// The cuts whose index rows are durable.
+    pub INDEXED in Indexed: Epoch => Manifest;
+    /// How often the driver has made index rows durable. It shows whether any have been lost.
+    pub INDEX_STAMP in IndexStamp: () => u64;
+    /// The batches of a cut, by short numbers with which other rows can name them.
     pub CUT_BATCHES in CutBatch: (Epoch, u16) => Digest;
     /// A payment's cut, the number of its batch in `CUT_BATCHES`, and its index in that batch.
     pub PAYMENTS in Payment: PaymentId => (Epoch, u16, u16);
@@ -110,6 +112,8 @@ crate::declare_rows! {
     pub REQUESTS in Request: RequestKey => PaymentId;
     /// Which request ids the store remembers.
     pub(crate) REQUEST_SPAN in RequestSpan: () => RequestSpan;
+    /// The last request id that has been forgotten. The rows up to it may be gone.
+    pub FORGOTTEN_IDS in ForgottenIds: () => RequestKey;
     /// The epochs whose request ids the store may lack, for each fetched state, oldest first.
     pub REQUEST_GAPS in RequestGap: () => Vec<RequestGap>;
 
@@ -202,20 +206,23 @@ pub struct RemoteShard {
 
 /// The stored list of a cut's payments and credits.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Manifest {
-    pub(crate) shard: ShardAddress,
+pub struct Manifest {
+    /// The cut's shard.
+    pub shard: ShardAddress,
     /// The header digests of the cut's batches.
-    pub(crate) batches: Vec<Digest>,
+    pub batches: Vec<Digest>,
     /// The payments in the order of their slots, each as an index into `batches` and an index into
     /// that batch.
-    pub(crate) payments: Vec<(u16, u16)>,
+    pub payments: Vec<(u16, u16)>,
     /// The parcels that the cut has consumed, by source shard. A parcel is identified by its end:
     /// the number of credits in its channel up to and including that parcel.
-    pub(crate) parcels: Vec<(ShardAddress, Vec<u64>)>,
+    pub parcels: Vec<(ShardAddress, Vec<u64>)>,
     /// The payments and messages that this shard's objects have sent.
-    pub(crate) paid: Vec<Credit>,
-    pub(crate) fees: Option<Credit>,
-    pub(crate) has_histories: bool,
+    pub paid: Vec<Credit>,
+    /// The credit for the cut's fees.
+    pub fees: Option<Credit>,
+    /// Whether the cut gets rows in account histories.
+    pub has_histories: bool,
 }
 
 /// The range of request ids that a store has, as [`requests`](crate::requests) explains it.

@@ -1,6 +1,7 @@
 //! Replicas as the driver runs them: steps, group commit, crash and restart.
 
 use super::*;
+use crate::store::index_at_once;
 
 impl World {
     pub(super) fn local(&self, node: usize) -> u64 {
@@ -116,6 +117,7 @@ impl World {
             return Ok(false);
         }
         stepped?;
+        index_at_once(&mut effects);
         let is_accepted = effects.ignored.is_none();
         self.watch.writes(host.me, &effects.writes, &host.store)?;
         let was = host.me;
@@ -134,7 +136,7 @@ impl World {
     pub(super) fn done(&mut self, node: usize, was: NodeId, effects: Effects) {
         self.counts.steps += 1;
         self.digest_effects(node, &effects);
-        let Effects { writes, sync, out, run, ignored } = effects;
+        let Effects { index: _, writes, sync, out, run, ignored } = effects;
         if let Some(job) = run {
             self.hand_to_executor(node, job);
         }

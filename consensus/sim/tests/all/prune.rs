@@ -79,15 +79,12 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     prune(store, &horizon, usize::MAX);
 
     assert_eq!(stored::first_kept(store), horizon.epoch);
-    for column in [
-        Column::Payment,
-        Column::CutBatch,
-        Column::History,
-        Column::Credited,
-        Column::Indexed,
-        Column::Outbox,
-        Column::Inbox,
-    ] {
+    // The rows of the index are still there, but no look-up finds them.
+    assert!(payments.iter().all(|id| stored::payment(store, id).is_none()));
+    assert!(stored::CREDITED.scan(store).keys().all(|id| {
+        stored::credited(&before, id).is_some() && stored::credited(store, id).is_none()
+    }));
+    for column in [Column::CutBatch, Column::Indexed, Column::Outbox, Column::Inbox] {
         assert_eq!(store.len(column), 0, "{column:?}");
     }
     // The gateway's newest batch, with all that belongs to it.
@@ -330,7 +327,9 @@ fn under_steady_traffic_only_the_history_grows() {
         let sizes = sizes[rounds].iter().filter_map(|size| size.get(column));
         sizes.fold((0, 0), |most, size| (size.0.max(most.0), size.1.max(most.1)))
     };
-    for column in Column::ALL.iter().filter(|column| **column != Column::HistoryNode) {
+    // A node's store drops the rows of the index itself.
+    let may_grow = [&index::COLUMNS[..], &[Column::HistoryNode]].concat();
+    for column in Column::ALL.iter().filter(|column| !may_grow.contains(column)) {
         let (early, late) = (most(20..36, column), most(44..60, column));
         // One row an epoch would be 24 more.
         assert!(
@@ -345,7 +344,7 @@ fn under_steady_traffic_only_the_history_grows() {
         Column::Outcome,
         Column::ObjectLog,
         Column::Number,
-        Column::History,
+        Column::CutBatch,
     ] {
         assert!(most(44..60, &column).0 > 0, "{column:?}");
     }

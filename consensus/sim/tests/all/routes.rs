@@ -195,9 +195,7 @@ fn pruning_at_a_relay_leaves_only_the_newest_headers_of_its_channels() {
         while let writes @ [_, ..] = pruner.next(&*store, &horizon).as_slice() {
             store.write(writes);
         }
-        for column in
-            [Column::Inbox, Column::Outbox, Column::Indexed, Column::Credited, Column::History]
-        {
+        for column in [Column::Inbox, Column::Outbox, Column::Indexed] {
             assert_eq!(store.len(column), 0, "{column:?}");
         }
         assert_eq!(newest(store), before);
@@ -215,29 +213,24 @@ fn pruning_at_a_relay_leaves_only_the_newest_headers_of_its_channels() {
 }
 
 #[test]
-fn a_restart_before_indexing_tells_relayed_credits_from_own_ones() {
+fn the_index_tells_relayed_credits_from_own_ones() {
     let mut trial = shrunk(2);
     let homes = [4, RELAY, 5, 4, RELAY, 4];
     let ids = homes.map(|home| pay_across(&mut trial, 0, home));
     let lab = &mut trial.lab;
     let end = lab.now + 5 * SECOND;
-    while lab.places[RELAY_NODE].store.len(Column::Unindexed) == 0 {
+    while lab.places[RELAY_NODE].store.len(Column::Indexed) == 0 {
         assert!(lab.now < end, "the relay consumes nothing");
         lab.live(5_000, |_| true);
     }
     let store = &mut lab.places[RELAY_NODE].store;
-    assert_eq!(
-        [Column::Inbox, Column::Credited, Column::History].map(|column| store.len(column)),
-        [1, 0, 0]
-    );
+    assert_eq!((store.len(Column::Inbox), store.unrepeatable_cut()), (1, None));
     store.sync();
     lab.restart(RELAY_NODE);
     lab.live(3 * SECOND, |_| true);
 
     let [restarted, mate] = [0, 1].map(|seat| &lab.places[RELAY_NODE + seat].store);
-    for (column, count) in
-        [(Column::Credited, 2), (Column::History, 2), (Column::Indexed, 1), (Column::Unindexed, 0)]
-    {
+    for (column, count) in [(Column::Credited, 2), (Column::History, 2), (Column::Indexed, 1)] {
         assert_eq!(
             (rows(restarted, column), restarted.len(column)),
             (rows(mate, column), count),

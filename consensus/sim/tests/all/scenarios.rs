@@ -10,9 +10,7 @@ use smt_types::batch::Batch;
 use smt_types::committee::quorum;
 use smt_types::message::Message;
 use smt_types::vote::{Certificate, Vote, VotePart};
-use smt_types::{
-    BatchNumber, Bitmap, Bounded, Canonical, Epoch, PaymentId, ReplicaIndex, SignedPayment, View,
-};
+use smt_types::{BatchNumber, Bitmap, Bounded, Canonical, Epoch, PaymentId, ReplicaIndex, View};
 
 /// A vote as replica `node` would sign it.
 fn vote_of(node: usize, batch: &Batch, set: &[u16]) -> Vote {
@@ -177,11 +175,10 @@ fn a_credit_enters_once_and_only_at_the_consuming_cut() {
         });
     assert_eq!(credits.sum::<usize>(), 1);
     for node in &lab.places[3..6] {
-        let rows = [Column::Credited, Column::History, Column::Unindexed]
-            .map(|column| node.store.len(column));
+        let rows = [Column::Credited, Column::History].map(|column| node.store.len(column));
         assert_eq!(
             rows,
-            [1, 1, 0],
+            [1, 1],
             "the consuming cut's rows are written, by a replica that was restarted too"
         );
     }
@@ -550,59 +547,6 @@ fn a_store_lost_long_ago_is_noticed() {
     lab.start(2);
     lab.live(1_000_000, |_| true);
     assert!(matches!(lab.replica(2).voting(), Voting::No(_)), "{:?}", lab.replica(2).voting());
-}
-
-/// A replica stops at every point while the rows of a large cut are written: the payments stay
-/// findable all the time, the next start takes up what is owed, and in the end each row is there.
-#[test]
-#[ignore = "slow: scripts/test networks"]
-fn a_crash_while_a_cut_is_indexed_loses_no_row() {
-    let mut in_the_middle = 0;
-    for ticks in 0..8 {
-        let mut lab = Lab::new(0);
-        let payee = lab.owner(0, 4).address;
-        let payers: Vec<_> = (0..4).map(|n| lab.owner(0, n)).collect();
-        let payments: Vec<SignedPayment> =
-            payers.iter().flat_map(|payer| (0..390).map(|seq| pay(payer, seq, payee, 1))).collect();
-        for (n, payment) in payments.iter().enumerate() {
-            lab.submit(n / 390 % 3, payment);
-        }
-        let found = |lab: &Lab| {
-            let replica = lab.replica(0);
-            payments
-                .iter()
-                .filter(|p| replica.joined(&lab.places[0].store, &p.payment.id()).is_some())
-                .count()
-        };
-        let decided = (0..4_000).any(|_| {
-            lab.pass(500);
-            lab.deliver(|_| true);
-            found(&lab) == payments.len()
-        });
-        assert!(decided, "all payments are in cuts");
-        assert_eq!(lab.places[0].store.len(Column::Unindexed), 1, "the cut owes its rows");
-        for _ in 0..ticks {
-            lab.pass(2_500);
-            assert_eq!(found(&lab), payments.len());
-        }
-        lab.restart(0);
-        let (owed, rows) =
-            (lab.places[0].store.len(Column::Unindexed), lab.places[0].store.len(Column::Payment));
-        in_the_middle += usize::from(owed == 1 && rows > 0 && rows < payments.len());
-        assert_eq!(found(&lab), payments.len(), "after {ticks} ticks and a restart");
-        lab.live(2_000_000, |_| true);
-        for node in &lab.places {
-            assert_eq!(node.store.len(Column::Unindexed), 0);
-            assert_eq!(node.store.len(Column::Payment), payments.len());
-            assert_eq!(
-                node.store.len(Column::History),
-                2 * payments.len(),
-                "one row for the payer, one for the payee"
-            );
-        }
-        assert_eq!(lab.replica(0).indexed(), lab.replica(0).decided());
-    }
-    assert!(in_the_middle > 0, "no stop came between two slices");
 }
 
 /// Three replicas that enter one account of a cut at a time, and eight payments to a ninth account.

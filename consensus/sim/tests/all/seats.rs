@@ -133,7 +133,7 @@ fn a_removed_replica_that_starts_before_the_closing_cut_counts_its_vote_once() {
     assert!(trial.lab.replica(2).me().is_follower() && trial.lab.replica(2).decided() == Epoch(0));
     trial.settle(1).unwrap();
     let store = &trial.lab.places[2].store;
-    let (batch, _, _) = trial.lab.replica(2).joined(store, &payment.payment.id()).unwrap();
+    let (batch, _, _) = stored::payment(store, &payment.payment.id()).unwrap();
     let committee = &trial.lab.shape.network.committees[0];
     assert!(
         stored::CERTIFICATES

@@ -45,7 +45,7 @@ pub struct Counters {
     pub synced_commits: Decimal<u64>,
     /// Writes to the store without a sync.
     pub buffered_commits: Decimal<u64>,
-    /// Bytes written to the store's log.
+    /// Bytes written to the store's log and index.
     pub bytes_written: Decimal<u64>,
     /// Payments waiting for the next batches of this gateway.
     pub pool: Decimal<u64>,

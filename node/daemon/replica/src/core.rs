@@ -7,8 +7,7 @@
 //!    programs thread at once, so that they run while this thread waits for the disk.
 //! 2. It writes the results as one atomic set, and syncs the disk if any step requires it.
 //! 3. Only then does it send messages, so one sync serves all of them.
-//! 4. It passes the writes for the index, by which queries find payments, to another thread
-//!    ([`indexer`](crate::indexer)).
+//! 4. After a cut, it wakes the thread that writes the index ([`indexer`](crate::indexer)).
 //!
 //! While [disk space](crate::disk_space) is low, the replica drops or defers every job that would
 //! write.
@@ -31,7 +30,7 @@ use crate::watches::SubmitError;
 use smt_api::stage::{Stage, core_stage, end_stage};
 use smt_base::clock::Clock;
 use smt_consensus::replica::{ClockStatus, Voting};
-use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster, index};
+use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica, Roster};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Bytes, SwarmHandle};
 use smt_hierarchy as hierarchy;
@@ -183,7 +182,6 @@ impl Core {
             }
             if !is_running {
                 // Sync everything that was written without a sync.
-                self.indexer.flush()?;
                 return self.disk.commit(Durability::Synced);
             }
         }
@@ -340,7 +338,6 @@ impl Core {
         ledger.limit_past(self.past_bytes_max);
         let is_newer = ledger.epoch() > self.replica.decided();
         if is_newer {
-            self.indexer.flush()?;
             self.disk.push(ledger.replacing());
             self.disk.push(writes);
             self.disk.commit(Durability::Synced)?;
@@ -408,10 +405,10 @@ impl Core {
         if let Some(job) = step.run {
             self.programs.run(job, self.replica.behind());
         }
-        // Hold back the writes to the query index, which the index thread applies. All other writes
-        // are buffered in `disk` now, because later steps read them.
-        effects.writes.extend(step.writes.extract_if(.., |write| index::is_deferrable(write)));
+        // Later steps read these rows, also before the commit.
         self.disk.push(step.writes);
+        step.index.iter().for_each(|cut| self.disk.store().add_to_index(cut.clone()));
+        effects.index.append(&mut step.index);
         effects.sync |= step.sync;
         effects.out.append(&mut step.out);
     }
@@ -456,7 +453,7 @@ impl Core {
             }
         }
         stopwatch.end(Phase::Sending);
-        self.indexer.write(effects.writes.as_slice().into())?;
+        effects.index.iter().try_for_each(|_| self.indexer.wake())?;
         stopwatch.end(Phase::Index);
         self.events.flush();
         self.peer_book.announce(match self.replica.announced() {

@@ -1,78 +1,47 @@
-//! The thread that writes the index by which queries find payments ([`smt_consensus::index`]).
+//! The thread that makes the rows of each cut's [index](smt_consensus::index), and writes them.
 //!
-//! The index has three key-value pairs for each payment, which is most of what a replica writes.
-//! The core thread only queues these writes and does not wait for them. That is safe, because the
-//! protocol does not depend on them, and the next start redoes any that a crash has lost.
+//! The core thread does not wait for it. A query that needs a cut's rows earlier makes them itself,
+//! and the next start makes those that a crash has lost.
 
-use smt_store::{Durability, Store, StoreError, WriteSet};
+use smt_store::{Store, StoreError};
+use smt_types::Epoch;
 use smt_types::message::NodeId;
 use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
-/// The core blocks while this many write sets are queued.
-const WAITING_MAX: usize = 64;
+/// The core blocks once the thread is this many cuts behind, which bounds the rows in memory.
+const WAITING_MAX: usize = 16;
 
-enum Command {
-    Write(WriteSet),
-    /// A barrier that is acknowledged once all earlier sets are written.
-    Barrier(SyncSender<()>),
-    Stop,
-}
+/// The core's handle to the index thread. Dropping it waits until the thread has ended.
+pub(crate) struct Indexer(Option<(SyncSender<()>, Thread)>);
 
-/// The core's handle to the index thread. Dropping it waits until everything is written.
-pub(crate) struct Indexer {
-    commands: SyncSender<Command>,
-    thread: Option<JoinHandle<Result<(), StoreError>>>,
-}
+type Thread = JoinHandle<Result<(), StoreError>>;
 
 impl Indexer {
     pub(crate) fn start(node: NodeId, store: Arc<Store>) -> std::io::Result<Indexer> {
-        let (commands, queue) = sync_channel(WAITING_MAX);
-        let run = move || {
-            for command in queue {
-                match command {
-                    Command::Write(writes) => store.commit(writes, Durability::Buffered)?,
-                    Command::Barrier(reached) => reached.send(()).unwrap_or_default(),
-                    Command::Stop => break,
-                }
-            }
-            Ok(())
-        };
+        let (notices, queue) = sync_channel(WAITING_MAX);
+        let run = move || queue.iter().try_for_each(|()| store.flush_index_if_due(Epoch(0)));
         let thread = std::thread::Builder::new().name(format!("index {node}")).spawn(run)?;
-        Ok(Indexer { commands, thread: Some(thread) })
+        Ok(Indexer(Some((notices, thread))))
     }
 
-    pub(crate) fn write(&mut self, writes: WriteSet) -> Result<(), StoreError> {
-        if writes.is_empty() || self.commands.send(Command::Write(writes)).is_ok() {
-            Ok(())
-        } else {
-            self.join()
-        }
-    }
-
-    pub(crate) fn flush(&mut self) -> Result<(), StoreError> {
-        let (barrier, reached) = sync_channel(0);
-        if self.commands.send(Command::Barrier(barrier)).is_ok() && reached.recv().is_ok() {
-            Ok(())
-        } else {
-            self.join()
-        }
-    }
-
-    /// Joins the index thread, which has exited early, and returns its error or propagates its
-    /// panic. Returns `Ok` if the thread was joined before.
-    fn join(&mut self) -> Result<(), StoreError> {
-        let ended = self.thread.take().map_or(Ok(Ok(())), JoinHandle::join);
-        ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    /// Tells the thread that a cut has been committed. If the thread has exited, returns its error
+    /// or propagates its panic.
+    pub(crate) fn wake(&mut self) -> Result<(), StoreError> {
+        let ended = self.0.take_if(|(notices, _)| notices.send(()).is_err());
+        let joined = ended.map_or(Ok(Ok(())), |(_, thread)| thread.join());
+        joined.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 }
 
 impl Drop for Indexer {
     fn drop(&mut self) {
         // Wait for the thread, because it holds the store open. Its error can be ignored, because
-        // the core's own commits have already reported it.
-        self.commands.send(Command::Stop).ok();
-        drop(self.thread.take().map(JoinHandle::join));
+        // the next start makes the same rows again.
+        if let Some((notices, thread)) = self.0.take() {
+            drop(notices);
+            drop(thread.join());
+        }
     }
 }

@@ -18,8 +18,7 @@ pub(crate) enum Phase {
     /// The store writes the results, after any commit of another thread.
     Commit,
     Sending,
-    /// The core passes its writes to the index thread, and blocks while that thread's queue is
-    /// full.
+    /// The core wakes the index thread, and blocks while that thread is far behind.
     Index,
     Queries,
 }

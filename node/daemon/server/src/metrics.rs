@@ -510,7 +510,7 @@ metrics! {
         "Time of a synced write to the store. Every vote waits for one",
         |s| s.store.syncs;
     Counter "smt_store_written_bytes_total":
-        "Bytes written to the store's log",
+        "Bytes written to the store's log and index",
         |s| count(s.store.bytes_written);
     Gauge "smt_store_bytes":
         "Size of the store's tables",

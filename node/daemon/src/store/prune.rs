@@ -142,8 +142,10 @@ fn delete_old(
             say(&format!("{rows} rows deleted"));
         }
     }
-    disk.commit(Durability::Synced)?;
     say(&format!("{rows} rows deleted; rewriting the tables without them"));
+    store.prune_index()?;
+    store.rebuild_index()?;
+    disk.commit(Durability::Synced)?;
     store.compact();
     Ok(stored::first_kept(&disk))
 }

@@ -11,7 +11,7 @@ use smt_archive::rows::time_text;
 use smt_archive::{ArchivedNetwork, Span};
 use smt_base::durable;
 use smt_base::output::say;
-use smt_consensus::{index, stored};
+use smt_consensus::{requests, stored};
 use smt_genesis::AddressBook;
 use smt_replica::archiver::{DEFAULT_DIR, seal_all};
 use smt_replica::past::Past;
@@ -108,7 +108,7 @@ impl OldStore {
         )?;
         seal_all(&self.past(Some(&archive))?, &|_| true)?;
         let old = Disk::new(self.store.clone());
-        let Some(mut ids) = index::inherit_ids(&old, self.epoch) else { return Ok(()) };
+        let Some(mut ids) = requests::inherit(&old, self.epoch) else { return Ok(()) };
         Store::create(dir, &export::store_context(), identity, |store| {
             store.commit_in_parts(&mut ids, &|| true)?;
             self.store.check_reads()?;

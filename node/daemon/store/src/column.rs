@@ -3,6 +3,7 @@
 //! Every [`Column`] shares one RocksDB key space, in which the first byte of a key identifies its
 //! column. Users of the store pass keys without that byte.
 
+use rocksdb::ReadOptions;
 pub use smt_consensus::Column;
 
 pub(super) fn key_of(column: Column, key: &[u8]) -> Vec<u8> {
@@ -10,6 +11,14 @@ pub(super) fn key_of(column: Column, key: &[u8]) -> Vec<u8> {
     bytes.push(column as u8);
     bytes.extend_from_slice(key);
     bytes
+}
+
+/// Returns the options of a scan of the keys with `lower ≤ key < upper`.
+pub(super) fn within(lower: &[u8], upper: &[u8]) -> ReadOptions {
+    let mut options = ReadOptions::default();
+    options.set_iterate_lower_bound(lower);
+    options.set_iterate_upper_bound(upper);
+    options
 }
 
 /// Order of a scan.

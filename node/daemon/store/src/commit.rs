@@ -22,6 +22,9 @@ pub const MAX_WRITE_SET_BYTES: usize = 1024 * 1024 * 1024;
 /// series.
 pub(super) const PART_BYTES: usize = 2 << 20;
 
+/// The first byte of a record that deletes a range, in a RocksDB write batch.
+const RANGE_DELETION: u8 = 0x0f;
+
 /// How durable a commit must be before it returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
@@ -79,6 +82,17 @@ impl WriteSet {
         let mut set = WriteSet::new();
         set.records.reserve_exact(writes.clone().map(bytes).sum());
         writes.for_each(|(column, key, value)| set.push(column, key, value));
+        set
+    }
+
+    /// Returns the set that deletes the keys with `lower ≤ key < upper`, which include their column.
+    pub(super) fn deleting(lower: &[u8], upper: &[u8]) -> WriteSet {
+        let mut set = WriteSet { count: 1, ..WriteSet::new() };
+        set.records.push(RANGE_DELETION);
+        for key in [lower, upper] {
+            set.push_length(key.len());
+            set.records.extend_from_slice(key);
+        }
         set
     }
 
@@ -158,7 +172,8 @@ pub struct StoreCounters {
     pub synced_commits: u64,
     /// Commits without a sync.
     pub buffered_commits: u64,
-    /// Bytes handed to the write-ahead log, not counting the log's own headers.
+    /// Bytes handed to the write-ahead log, not counting the log's own headers, and those of the
+    /// tables that were added to the index.
     pub bytes_written: u64,
     /// How long the commits with a sync have taken.
     pub syncs: Latencies,
@@ -247,7 +262,7 @@ impl Writer {
                 source,
             });
         }
-        self.bytes_written.fetch_add(u64::try_from(written).unwrap_or(u64::MAX), Ordering::Relaxed);
+        self.count_written(u64::try_from(written).unwrap_or(u64::MAX));
         if synced {
             state.sync_point.synced = db.latest_sequence_number();
             self.synced_commits.fetch_add(1, Ordering::Relaxed);
@@ -256,6 +271,22 @@ impl Writer {
             self.buffered_commits.fetch_add(1, Ordering::Relaxed);
         }
         Ok(true)
+    }
+
+    /// Makes all later commits fail, because a change of the index has.
+    pub(super) fn fail(
+        &self,
+        dir: &Path,
+        operation: &'static str,
+        source: rocksdb::Error,
+    ) -> StoreError {
+        smt_base::lock(&self.state).failure.get_or_insert(source.to_string());
+        self.failed.store(true, Ordering::Release);
+        StoreError::Write { dir: dir.to_path_buf(), operation, source }
+    }
+
+    pub(super) fn count_written(&self, bytes: u64) {
+        self.bytes_written.fetch_add(bytes, Ordering::Relaxed);
     }
 
     pub(super) fn is_failed(&self) -> bool {

@@ -48,6 +48,10 @@ const READ_AHEAD_BYTES: usize = 256 * 1024;
 /// as large.
 const LEVEL_BUFFERS: u64 = 8;
 
+/// The number of tables at which a span of the index is merged before its end. A span of full
+/// tables ends with fewer.
+pub(super) const SPAN_TABLES: i32 = 40;
+
 static BACKGROUND: Once = Once::new();
 
 /// Starts RocksDB's threads for flushes and compactions with a lower priority, so that payments go
@@ -102,6 +106,38 @@ impl StoreContext {
         self.write_buffers.get_usage()
     }
 
+    /// Returns the size of one store's write buffer, in bytes. The index holds as much in memory.
+    pub(super) fn write_buffer_bytes(&self) -> usize {
+        (self.write_buffer_bytes / 4).clamp(64 * 1024, WRITE_BUFFER_BYTES_MAX)
+    }
+
+    /// Returns the options of the index's database, and of its request ids.
+    pub(super) fn id_options(&self) -> Options {
+        let mut options = self.options(false);
+        options.set_enable_blob_files(false);
+        // A look-up misses in all tables but one, so all need their filters and should stay open.
+        options.set_optimize_filters_for_hits(false);
+        options.set_max_open_files(4096);
+        options.set_compression_per_level(&[]);
+        // A row of an id is almost all random bytes.
+        options.set_compression_type(DBCompressionType::None);
+        options
+    }
+
+    /// Returns the options of a span of the index, whose tables become one once `tables` overlap.
+    pub(super) fn span_options(&self, tables: i32) -> Options {
+        const NO_LIMIT: u64 = 1 << 40;
+        let mut options = self.id_options();
+        options.set_compression_type(DBCompressionType::Lz4);
+        options.set_num_levels(2);
+        options.set_level_zero_file_num_compaction_trigger(tables);
+        options.set_level_zero_slowdown_writes_trigger(i32::MAX);
+        options.set_level_zero_stop_writes_trigger(i32::MAX);
+        options.set_max_bytes_for_level_base(NO_LIMIT);
+        options.set_target_file_size_base(NO_LIMIT);
+        options
+    }
+
     /// Returns the RocksDB options for one store, with the shared cache and write-buffer budget. If
     /// `create` is set, the database must not exist yet. Otherwise it must exist.
     pub(super) fn options(&self, create: bool) -> Options {
@@ -137,7 +173,7 @@ impl StoreContext {
         options.set_track_and_verify_wals_in_manifest(true);
 
         // Limit memory and file descriptors for up to a hundred stores in a process.
-        let write_buffer = (self.write_buffer_bytes / 4).clamp(64 * 1024, WRITE_BUFFER_BYTES_MAX);
+        let write_buffer = self.write_buffer_bytes();
         let buffer_bytes = u64::try_from(write_buffer).unwrap_or(u64::MAX);
         let log_bytes = buffer_bytes.saturating_mul(LOG_BUFFERS);
         options.set_write_buffer_size(write_buffer);

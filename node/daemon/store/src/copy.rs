@@ -20,7 +20,7 @@ fn exchange(one: &Path, other: &Path) -> Result<(), StoreError> {
         .map_err(|errno| StoreError::io("exchange with its copy", other, errno.into()))
 }
 
-fn remove(dir: &Path) -> Result<(), StoreError> {
+pub(super) fn remove(dir: &Path) -> Result<(), StoreError> {
     match fs::remove_dir_all(dir) {
         Err(source) if source.kind() != io::ErrorKind::NotFound => {
             Err(StoreError::io("clear", dir, source))
@@ -72,8 +72,8 @@ impl Store {
         let [one, other] = &trial;
         exchange(one, other)?;
         files::create(&dir, identity, |db_dir| {
-            Checkpoint::new(&self.db)
-                .and_then(|checkpoint| checkpoint.create_checkpoint(db_dir))
+            let copy_main = || Checkpoint::new(&self.db)?.create_checkpoint(db_dir);
+            self.copy_with_index(&db_dir.with_file_name(files::INDEX_DIR), copy_main)
                 // A RocksDB checkpoint may have no write-ahead log file, and `Store::open` treats a
                 // store without one as damaged. Opening the database once creates that file.
                 .and_then(|()| DB::open(&context.options(false), db_dir).map(drop))
@@ -104,8 +104,8 @@ impl Store {
     /// the disk fails. One complete store remains.
     pub fn replace_by_copy(self) -> Result<(), StoreError> {
         // Keep the lock until the end.
-        let Store { db, dir, _lock, .. } = self;
-        drop(db);
+        let Store { db, index, dir, _lock, .. } = self;
+        drop((db, index));
         let copy = Store::copy_dir(&dir);
         // Check that the copy is closed, by taking and releasing its lock.
         drop(files::LockFile::acquire(&copy)?);

@@ -98,7 +98,7 @@ pub enum StoreError {
     Write {
         /// The store's directory.
         dir: PathBuf,
-        /// The operation that failed: "write" or "write and sync".
+        /// The operation that failed, such as "write and sync".
         operation: &'static str,
         /// The cause.
         source: rocksdb::Error,

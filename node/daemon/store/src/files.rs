@@ -1,7 +1,8 @@
 //! Manages the files of a replica's store other than RocksDB's own, and creates new stores.
 //!
-//! A replica's directory, `dir`, contains the file `lock`, the database in `store/db/`, and the
-//! text file `store/VERSION`. That file has these values:
+//! A replica's directory, `dir`, contains the file `lock`, the database in `store/db/`, the
+//! [index](crate::index) in `store/index/`, and the text file `store/VERSION`. That file has
+//! these values:
 //!
 //! - the format number;
 //! - the identity, a byte string that names the replica and network that own the store;
@@ -25,6 +26,9 @@ pub const FORMAT_VERSION: u32 = 2;
 const IDENTITY_BYTES_MAX: usize = 256;
 const HEADER_BYTES_MAX: u64 = 4096;
 const TITLE: &str = "smt-node store";
+
+/// The name of the index's folder, beside that of the main database.
+pub(super) const INDEX_DIR: &str = "index";
 
 /// The name of the lock file inside a locked directory.
 pub const LOCK_FILE: &str = "lock";
@@ -130,6 +134,10 @@ pub(super) fn store_dir(dir: &Path) -> PathBuf {
 
 pub(super) fn db_dir(dir: &Path) -> PathBuf {
     store_dir(dir).join("db")
+}
+
+pub(super) fn index_dir(dir: &Path) -> PathBuf {
+    store_dir(dir).join(INDEX_DIR)
 }
 
 pub(super) fn read_header(dir: &Path, identity: &[u8]) -> Result<Option<Header>, StoreError> {

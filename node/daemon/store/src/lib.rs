@@ -1,8 +1,9 @@
-//! A replica's store: all its persistent records in one RocksDB, behind a small interface.
+//! A replica's store: all its persistent records in RocksDB, behind a small interface.
 //!
 //! Records are grouped by kind into columns. A [`Column`] is simply the first byte of a key, not a
 //! RocksDB column family, because dozens of stores may share a process and each column family would
-//! need its own write buffers and files.
+//! need its own write buffers and files. The [`index`] of payments is kept apart, but is read like
+//! any other column.
 //!
 //! **Guarantees.**
 //! 1. A [`WriteSet`] is atomic. After a crash it exists completely or not at all, and no later set
@@ -52,6 +53,7 @@ pub mod disk;
 mod error;
 mod files;
 mod frames;
+mod index;
 mod migration;
 mod space;
 mod wal;
@@ -68,7 +70,8 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use rocksdb::{DB, ReadOptions};
+use rocksdb::DB;
+use smt_consensus::index::COLUMNS;
 use smt_consensus::stored::{Key, Rows};
 use smt_consensus::{Reader, Unreadable, Write};
 use smt_types::Canonical;
@@ -76,6 +79,7 @@ use smt_types::Canonical;
 use commit::Writer;
 use files::Header;
 pub use files::{LOCK_FILE, LockFile};
+use index::Index;
 
 /// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/tests/fuzz`).
 /// `secret` tags a store's commits.
@@ -95,6 +99,7 @@ pub type Entry = (Vec<u8>, Vec<u8>);
 pub struct Store {
     writer: Writer,
     db: DB,
+    index: Index,
     dir: PathBuf,
     /// Why the first failed read has failed.
     unreadable: OnceLock<String>,
@@ -145,13 +150,15 @@ impl Store {
         copy::clear(dir)?;
         let opened = DB::open(&context.options(false), &db_dir);
         let opened = opened.and_then(|db| db.set_options(&context::OPEN_OPTIONS).map(|()| db));
-        let store = Store::new(dir, opened, &header, lock)?;
+        let store = Store::new(dir, context, opened, &header, lock)?;
         store.migrate(header, |header| header.write(dir))?;
+        store.open_index(true)?;
         Ok(store)
     }
 
     fn new(
         dir: &Path,
+        context: &StoreContext,
         opened: Result<DB, rocksdb::Error>,
         header: &Header,
         _lock: LockFile,
@@ -160,7 +167,7 @@ impl Store {
         // Opening has replayed the log into synced table files, so everything is durable now.
         let writer = Writer::new(header.secret, db.latest_sequence_number());
         let (dir, unreadable) = (dir.to_path_buf(), OnceLock::new());
-        Ok(Store { writer, db, dir, unreadable, scratch: None, _lock })
+        Ok(Store { writer, db, index: Index::new(context), dir, unreadable, scratch: None, _lock })
     }
 
     /// Returns the identity of the store in `dir` in hex, or `None` if there is no store.
@@ -210,16 +217,19 @@ impl Store {
         let (identity, mut options) = (header.identity.clone(), context.options(false));
         if header.rows == FORMAT_VERSION {
             let opened = DB::open_for_read_only(&options, &db_dir, false);
-            return Ok(Examined { store: Store::new(dir, opened, &header, lock)?, identity, tear });
+            let store = Store::new(dir, context, opened, &header, lock)?;
+            return store.open_index(false).map(|()| Examined { store, identity, tear });
         }
         let scratch = migration::scratch_copy(&db_dir).map_err(|source| {
             StoreError::io("copy the store into", &std::env::temp_dir(), source)
         })?;
         // A compaction would rewrite the linked files into the temporary directory.
         options.set_disable_auto_compactions(true);
-        let mut store = Store::new(dir, DB::open(&options, scratch.path()), &header, lock)?;
+        let mut store =
+            Store::new(dir, context, DB::open(&options, scratch.path()), &header, lock)?;
         store.scratch = Some(scratch);
         store.migrate(header, |_| Ok(()))?;
+        store.open_index(false)?;
         Ok(Examined { store, identity, tear })
     }
 
@@ -235,13 +245,16 @@ impl Store {
     /// [`StoreError::Corrupt`] if its block is damaged, [`StoreError::Database`] if it cannot be
     /// read.
     pub fn get(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
-        self.db
-            .get_pinned(column::key_of(column, key))
-            .map(|value| value.map(|value| value.to_vec()))
-            .map_err(|source| self.read_error("read", column, source))
+        let key = column::key_of(column, key);
+        let found = match self.db.get_pinned(&key) {
+            Ok(None) if COLUMNS.contains(&column) => self.index.get(column, &key),
+            found => found.map(|value| value.map(|value| value.to_vec())),
+        };
+        found.map_err(|source| self.read_error("read", column, source))
     }
 
-    /// Returns up to `limit` entries of `range` in `order`, from one consistent view.
+    /// Returns up to `limit` entries of `range` in `order`, from one consistent view. In
+    /// the index's columns, that view can lack or have rows that are being dropped.
     ///
     /// To read the next page, pass the last returned key to [`KeyRange::after`], or to
     /// [`KeyRange::before`] if the order is descending.
@@ -283,7 +296,7 @@ impl Store {
         self.check_reads().map(|()| decoded)
     }
 
-    /// Calls `visitor` for the entries of `range` in `order`, from one consistent view, until
+    /// Calls `visitor` for the entries of `range` in `order`, as [`Store::scan`] sees them, until
     /// `visitor` returns `Break`. Memory use does not grow with the range.
     ///
     /// # Errors
@@ -299,16 +312,18 @@ impl Store {
         if lower >= upper {
             return Ok(());
         }
-        let mut options = ReadOptions::default();
-        options.set_iterate_lower_bound(lower);
-        options.set_iterate_upper_bound(upper);
-        let mut entries = self.db.raw_iterator_opt(options);
+        let mut visitor =
+            |key: &[u8], value: &[u8]| visitor(key.get(1..).unwrap_or_default(), value);
+        if COLUMNS.contains(&column) {
+            let visited = self.visit_index(column, (&lower, &upper), order, visitor);
+            return visited.map_err(|source| self.read_error("scan", column, source));
+        }
+        let mut entries = self.db.raw_iterator_opt(column::within(&lower, &upper));
         match order {
             Order::Ascending => entries.seek_to_first(),
             Order::Descending => entries.seek_to_last(),
         }
         while let Some((key, value)) = entries.item() {
-            let key = key.get(1..).unwrap_or_default();
             if visitor(key, value).is_break() {
                 return Ok(());
             }
@@ -379,7 +394,7 @@ impl Store {
         Ok(false)
     }
 
-    /// Rewrites all of RocksDB's table files, dropping deleted and overwritten data. This takes as
+    /// Rewrites the main database's table files, dropping deleted and overwritten data. This takes as
     /// long as writing the whole store, and temporarily doubles its disk space.
     pub fn compact(&self) {
         self.db.compact_range(None::<&[u8]>, None::<&[u8]>);
@@ -400,7 +415,8 @@ impl Store {
     #[must_use]
     pub fn table_bytes(&self) -> Option<u64> {
         self.property("rocksdb.total-sst-files-size")?
-            .checked_add(self.property("rocksdb.total-blob-file-size")?)
+            .checked_add(self.property("rocksdb.total-blob-file-size")?)?
+            .checked_add(self.index.table_bytes())
     }
 
     /// Returns the usage and the capacity, in bytes, of the cache that all stores of the process

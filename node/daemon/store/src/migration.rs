@@ -12,7 +12,8 @@
 use crate::files::{self, FORMAT_VERSION, Header};
 use crate::{Column, Durability, KeyRange, Order, Store, StoreContext, StoreError, WriteSet};
 use rocksdb::{DB, Direction, IteratorMode};
-use smt_consensus::stored::{AnyRows, CUTS, PREPARED, REPORTS};
+use smt_consensus::stored::{AnyRows, CUTS, Key as _, Manifest, PREPARED, REPORTS};
+use smt_types::{Canonical as _, Epoch};
 use std::ops::ControlFlow;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
@@ -41,12 +42,15 @@ const STEPS: [Step; FORMAT_VERSION as usize - 1] = [Step {
         Column::LogVote,
         Column::Outcome,
         Column::Archived,
+        Column::Unindexed,
     ],
     convert: separate_kinds,
 }];
 
 /// Version 1 keeps several kinds of rows in one column, and tells them apart by their keys. Version
-/// 2 has a column for each kind.
+/// 2 has a column for each kind. It also numbers a cut's batches with the cut, instead of later.
+///
+/// The rows of version 1's index stay where they are, until [pruning](Store::prune_index) drops them.
 fn separate_kinds(column: Column, key: &[u8], value: &[u8], set: &mut WriteSet) {
     let (new_column, new_key): (_, &[u8]) = match (column, key) {
         (Column::Number, _) if key.len() == 9 => (Column::Watermark, key),
@@ -66,10 +70,19 @@ fn separate_kinds(column: Column, key: &[u8], value: &[u8], set: &mut WriteSet) 
         (Column::Outcome, [call @ .., 2]) if call.len() == 32 => (Column::FirstAttempt, call),
         (Column::Outcome, [cause @ .., 3]) if cause.len() == 32 => (Column::Caused, cause),
         (Column::Archived, [] | [_, _, _, _]) => (Column::ArchivedEpochs, key),
+        (Column::Unindexed, _) => return number_batches(key, value, set),
         _ => return,
     };
     set.put(new_column, new_key, value);
     set.delete(column, key);
+}
+
+/// A manifest that does not decode is left for its next reader to report.
+fn number_batches(mut key: &[u8], value: &[u8], set: &mut WriteSet) {
+    let manifest = Manifest::from_bytes(value, value.len()).ok();
+    if let Some((epoch, manifest)) = Epoch::read(&mut key).zip(manifest) {
+        set.append(Vec::from_iter(manifest.batch_rows(epoch)).as_slice().into());
+    }
 }
 
 impl Store {

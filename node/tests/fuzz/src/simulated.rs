@@ -128,7 +128,7 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
         &accounts.account_proof(&slot.payer),
         &accounts.sums(&slot.payer),
     );
-    let (_, _, kept) = replica.joined(store, &paid.payment.id()).unwrap();
+    let (_, _, kept) = smt_consensus::stored::payment(store, &paid.payment.id()).unwrap();
     let history = StoredHistory::new(store, epoch);
     let shown = Body::stored(kept, store)
         .unwrap()

@@ -44,7 +44,7 @@ fn assert_at_most(bytes_max: usize, before: usize, count: usize) {
 }
 
 #[test]
-fn an_account_takes_225_bytes() {
+fn an_account_takes_260_bytes() {
     alone(|| {
         let genesis = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
         let balances =
@@ -52,7 +52,7 @@ fn an_account_takes_225_bytes() {
         let before = resident_bytes();
         let (ledger, _) =
             ShardLedger::with_balances(ShardAddress::ROOT, &genesis, balances).unwrap();
-        assert_at_most(225, before, ledger.account_count());
+        assert_at_most(260, before, ledger.account_count());
     });
 }
 

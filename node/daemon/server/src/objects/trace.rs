@@ -150,7 +150,7 @@ impl Tracer {
         wanted.truncate(2 * (TRACE_STEPS_MAX + 1));
         let to_keys = wanted.iter().filter(|(_, is_to_object)| !is_to_object);
         let credited =
-            self.accounts.credited_epochs(to_keys.map(|(id, _)| (*id).into()).collect()).await;
+            self.accounts.credited_epochs(&Vec::from_iter(to_keys.map(|(id, _)| (*id).into())));
         let node = self.node.clone();
         let read = move || {
             // One step more than a trace holds is enough to show that it is too long.

@@ -1,7 +1,5 @@
 //! Answers queries about the accounts of this shard: their balances, their histories, and the
 //! payments that were credited to them.
-//!
-//! The index thread writes each account's [history](super::histories) shortly after each cut.
 
 use super::seq_search::SeqSearch;
 use crate::context;
@@ -17,15 +15,17 @@ use smt_replica::history::HistoryReader;
 use smt_replica::watches::{Progress, Reached};
 use smt_types::proof::Record;
 use smt_types::{Amount, Epoch, PaymentId, Seq, Slot};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
-use std::time::Duration;
 
 const INCOMING_MAX: usize = 100;
 
 /// The maximum number of store reads that one RPC call can spend on finding payments by their seqs.
 pub(super) const HISTORY_READS_MAX: usize = 32_768;
+
+/// The smallest such budget. It lets a repeated call get past a stretch of received payments.
+const HISTORY_READS_MIN: usize = 512;
 
 pub(crate) struct Accounts {
     pub(crate) node: Node,
@@ -99,6 +99,13 @@ impl Accounts {
         self.node.first_in_store().max(stored::histories_since(self.node.committed()))
     }
 
+    /// Returns one call's budget of reads for finding payments by their seqs. Each read searches
+    /// all spans of the index, so a longer history allows fewer.
+    pub(super) fn history_reads(&self) -> Range<usize> {
+        let spans = self.node.handle.store().spans().len();
+        0..HISTORY_READS_MAX.div_ceil(spans.max(1)).max(HISTORY_READS_MIN)
+    }
+
     /// Looks up the payment that used `slot` in the payer's history. Each store read consumes one
     /// item of `reads`. Returns `None` if the history has no such payment, or if `reads` runs out.
     pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
@@ -123,50 +130,19 @@ impl Accounts {
         self.seqs.last_paid_in(self.node.committed(), slot, high, reads)
     }
 
-    /// Waits until the histories include all decided cuts, which takes a fraction of a second at
-    /// most. Returns the epoch of the newest cut that they include.
-    pub(super) async fn until_indexed(&self) -> Result<Epoch, RpcError> {
-        let ask = || self.node.ask(|replica, _| (replica.decided(), replica.indexed()));
-        let (decided, mut indexed) = ask().await?;
-        while indexed < decided {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-            (_, indexed) = ask().await?;
-        }
-        Ok(indexed)
-    }
-
     /// Returns the epoch whose cut credited a payment from another shard, if any. Unlike
     /// `credited_epochs`, it also searches the archive.
     pub(crate) async fn credited_epoch(&self, id: &PaymentId) -> Option<Epoch> {
-        if let Some(epoch) = self.credited_epochs(BTreeSet::from([*id])).await.remove(id) {
+        if let Some(epoch) = stored::credited(self.node.committed(), *id) {
             return Some(epoch);
         }
         let (record, epoch, _) = self.node.archived(id.0).await.ok()??;
         matches!(record, Record::Credit(_)).then_some(epoch)
     }
 
-    pub(crate) async fn credited_epochs(
-        &self,
-        ids: BTreeSet<PaymentId>,
-    ) -> BTreeMap<PaymentId, Epoch> {
-        // Ask the core for its unindexed credits before reading the store. In this order no credit
-        // is missed, because any credit that was indexed before the core answered is in the store.
-        let wanted = ids.clone();
-        let asked = self.node.ask(move |replica, _| {
-            wanted
-                .into_iter()
-                .filter_map(|id| Some((id, replica.credited_unindexed(&id)?)))
-                .collect()
-        });
-        // If the core is too busy to answer, the store still has all but the newest credits.
-        let mut found: BTreeMap<_, _> = asked.await.unwrap_or_default();
-        let reader = self.node.committed();
-        let missing: Vec<PaymentId> =
-            ids.into_iter().filter(|id| !found.contains_key(id)).collect();
-        let stored =
-            missing.iter().filter_map(|id| Some((*id, stored::CREDITED.get(reader, *id)?)));
-        reading(missing.len(), || found.extend(stored));
-        found
+    pub(crate) fn credited_epochs(&self, ids: &[PaymentId]) -> BTreeMap<PaymentId, Epoch> {
+        let credited = |id: &PaymentId| Some((*id, stored::credited(self.node.committed(), *id)?));
+        reading(ids.len(), || ids.iter().filter_map(credited).collect())
     }
 
     /// Waits until payments to accounts of this shard are credited. Returns the epochs, `None` for
@@ -176,7 +152,7 @@ impl Accounts {
             self.node.handle.events.watches.open(ids.iter().copied(), Stage::Credited);
         // We have subscribed to the payments' progress before this lookup, so no credit is missed:
         // either the lookup finds it, or `watch` receives it later.
-        let found = self.credited_epochs(ids.iter().copied().collect()).await;
+        let found = self.credited_epochs(ids);
         let credited =
             |epoch: &Epoch| Reached { stage: Stage::Credited, epoch: Some(*epoch), final_at: None };
         ticket

@@ -113,9 +113,8 @@ impl Accounts {
     ) -> Result<schema::History, RpcError> {
         let address = self.node.address(&params.address)?;
         self.check_histories()?;
-        // Serve only epochs that the index thread has finished. A later epoch's entries may be
-        // partly written, and a polling client would move its cursor past the missing entries.
-        let newest = self.until_indexed().await?.0.min(self.node.handle.past.newest());
+        // The index can show the entries of a later cut, which is not committed yet.
+        let newest = self.node.handle.past.newest();
         let (lineage, newest) = (&self.node.handle.lineage, self.node.running(Epoch(newest)));
         let (start, end) =
             (self.start_of(&params, &address, newest).await?, Position::end_of(newest));

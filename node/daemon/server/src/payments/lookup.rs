@@ -231,9 +231,8 @@ impl Lookup {
         params: schema::ById,
     ) -> Result<schema::SeqProof, RpcError> {
         let id: PaymentId = params.id.into();
-        let asked = self
-            .node
-            .ask(move |replica, disk| (replica.joined(disk, &id), stored::VOIDS.get(disk, id)));
+        let asked =
+            self.node.ask(move |_, disk| (stored::payment(disk, &id), stored::VOIDS.get(disk, id)));
         let (joined, void) = asked.await?;
         if let Some((slot, epoch)) = void {
             return self.prove_slot(slot, epoch).await;
@@ -354,38 +353,33 @@ impl Lookup {
         ids: &[PaymentId],
     ) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
         let reader = self.node.committed();
-        let stored = ids.iter().filter_map(|id| {
+        let stored = |id: &PaymentId| {
             let joined = stored::payment(reader, id).map(Known::Joined);
             let void = || {
                 stored::void_payment(reader, id)
                     .map(|(signed, epoch)| Known::Void(signed.into(), epoch))
             };
             Some((*id, joined.or_else(void)?))
-        });
-        let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
+        };
+        let mut known: BTreeMap<PaymentId, Known> =
+            node::reading(ids.len(), || ids.iter().filter_map(stored).collect());
         let missing: BTreeSet<PaymentId> =
             ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
         if !missing.is_empty() {
             let found = self.node.ask(move |replica, disk| {
-                let mut live = replica.find_payments(&missing);
-                let each = missing.into_iter().filter_map(|id| {
-                    // First check the cuts that are decided but not indexed yet. A payment in such
-                    // a cut may also still be in a live batch, which would give an outdated stage.
-                    if let Some(position) = replica.joined_unindexed(&id) {
-                        return Some((id, Known::Joined(position)));
-                    }
-                    let Some((signed, position)) = live.remove(&id) else {
-                        // A cut may have moved the payment from the live state to the store since
-                        // we read the store above.
-                        return stored::payment(disk, &id)
-                            .map(|position| (id, Known::Joined(position)));
-                    };
-                    let stage = replica.stage(disk, &signed.payment.slot(), &id)?;
-                    Some((id, Known::Live(Box::new(signed), position, core_stage(stage))))
+                let live = replica.find_payments(&missing).into_iter();
+                let each = live.filter_map(|(id, (signed, position))| {
+                    // The store tells better what became of a payment in a cut.
+                    let stage = core_stage(replica.stage(disk, &signed.payment.slot(), &id)?);
+                    let live = Known::Live(Box::new(signed), position, stage);
+                    (stage != Stage::Snapshotted).then_some((id, live))
                 });
                 each.collect::<Vec<_>>()
             });
             known.extend(found.await?);
+            // A cut may have moved a payment from the live state to the store since we read it.
+            let missing = Vec::from_iter(ids.iter().filter(|id| !known.contains_key(id)));
+            node::reading(missing.len(), || known.extend(missing.into_iter().filter_map(stored)));
             let missing = ids.iter().filter(|id| !known.contains_key(id));
             let given_up = |id: &PaymentId| {
                 let (signed, reject) = self.node.handle.events.given_up(id)?;

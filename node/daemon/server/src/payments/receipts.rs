@@ -106,11 +106,8 @@ impl Receipts {
                 };
                 // A cut may have moved the payment from the live state to the store since we read
                 // the store above.
-                let joined = || {
-                    replica
-                        .joined(disk, &payment.id)
-                        .map(|(digest, index, _)| Some((digest, index)))
-                };
+                let joined =
+                    || stored::payment(disk, &payment.id).map(|(batch, at, _)| Some((batch, at)));
                 live.or_else(joined)
             };
             not_in_store.iter().map(position).collect::<Vec<_>>()

@@ -4,7 +4,7 @@
 //! All payments of one RPC call are handled together: they share one submission to the core, one
 //! subscription to their progress, and one read of their receipts.
 
-use super::accounts::{Accounts, HISTORY_READS_MAX};
+use super::accounts::Accounts;
 use crate::context;
 use crate::convert::{refusal, reject, stage_of};
 use crate::node::{self, Node};
@@ -14,9 +14,9 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, Counters, RefusedCount, Submitted, WaitFor};
 use smt_api::stage::{Stage, rank};
 use smt_api::wire::{Decimal, HexBytes};
-use smt_consensus::Reject;
 use smt_consensus::effect::explain_void;
 use smt_consensus::verify::Submission;
+use smt_consensus::{Reject, stored};
 use smt_replica::peers::forwarded::Submit;
 use smt_replica::watches::{Failure, Progress, Reached, SubmitError};
 use smt_types::{Canonical, PaymentId, Slot};
@@ -101,7 +101,10 @@ impl Gateway {
         let wanted = if wait == WaitFor::Credited { Stage::Snapshotted } else { stage_of(wait) };
         let mut reached = match self.node.handle.submit(payments, wanted, context::deadline()).await
         {
-            Ok(progress) => self.require_stage(progress, wanted),
+            Ok(mut progress) => {
+                self.find_in_cuts(&ids_and_slots, &mut progress);
+                self.require_stage(progress, wanted)
+            }
             Err(stopped) => vec![Err(stopped.into()); ids_and_slots.len()],
         };
         self.explain_used_seqs(&ids_and_slots, &mut reached).await;
@@ -117,6 +120,22 @@ impl Gateway {
             self.build_replies(&ids_and_slots, reached, rank(wanted) >= rank(Stage::Final)).await;
         self.tally.count(&outcomes);
         outcomes
+    }
+
+    /// Corrects the refusals of payments that are in a cut. The core knows only the recent ones.
+    fn find_in_cuts(&self, ids_and_slots: &[(PaymentId, Slot)], progress: &mut [Progress]) {
+        let may_be_old = |(_, progress): &(_, &mut Progress)| {
+            let Err(Failure::Refused(SubmitError::Core(reject))) = progress else { return false };
+            matches!(reject, Reject::SeqTooLow { .. } | Reject::NotVoting(_))
+        };
+        let refused = Vec::from_iter(ids_and_slots.iter().zip(progress).filter(may_be_old));
+        node::reading(refused.len(), || {
+            for ((id, _), progress) in refused {
+                if stored::payment(self.node.committed(), id).is_some() {
+                    *progress = Ok(Stage::Snapshotted.into());
+                }
+            }
+        });
     }
 
     fn require_stage(
@@ -183,7 +202,7 @@ impl Gateway {
             .node
             .ask(move |replica, _| slots.iter().map(|slot| replica.occupant(slot)).collect());
         let occupants: Vec<Option<PaymentId>> = asked.await.unwrap_or_default();
-        let (mut occupants, mut reads) = (occupants.into_iter(), 0..HISTORY_READS_MAX);
+        let (mut occupants, mut reads) = (occupants.into_iter(), self.accounts.history_reads());
         for (id, slot, reached) in open {
             let used = occupants.next().flatten();
             let used = used.or_else(|| {

@@ -139,7 +139,7 @@ impl Paths {
         let (file, place, proven) =
             (self.store.proof_file(&top)?, proven_header_path(&top), top.header.epoch);
         let asked = self.node.ask(move |replica, disk| {
-            (replica.joined(disk, &id), replica.ledger().parts_at(proven))
+            (stored::payment(disk, &id), replica.ledger().parts_at(proven))
         });
         let (joined, parts) = asked.await?;
         if joined.is_none() && self.node.handle.lineage.may_have(&id.0) {

@@ -33,6 +33,9 @@ const SLICE_PAUSE_HURRIED: Duration = Duration::from_millis(1);
 /// last save, so the node keeps that much more data for a while.
 const PASSES_PER_SAVE: u64 = 32;
 
+/// The number of passes between two attempts to drop parts of the index, each of which can sync.
+const PASSES_PER_INDEX: u64 = 8;
+
 /// Prunes the store until the replica stops. The store stays open for as long as this task runs.
 pub(crate) async fn run(handle: Arc<ReplicaHandle>, retention: Retention) {
     if let Err(error) = prune(&handle, retention).await {
@@ -91,6 +94,9 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         if rows > 0 {
             debug!(%node, first = horizon.epoch.0, rows, "deleted old epochs");
         }
+        if pass.is_multiple_of(PASSES_PER_INDEX) {
+            block_in_place(|| store.prune_index())?;
+        }
         if retained > 0 {
             block_in_place(|| reclaimer.reclaim(&store, written.forget(stored::pruned(&disk))))?;
         }
@@ -126,6 +132,9 @@ fn spare_needed_epochs(
 /// # Errors
 /// [`StoreError`]. Nothing is deleted then.
 pub fn slice(disk: &mut Disk, pruner: &mut Pruner, horizon: &Horizon) -> Result<usize, StoreError> {
+    if stored::pruned(disk) < horizon.epoch {
+        disk.store().flush_index_if_due(horizon.epoch)?;
+    }
     let writes = pruner.next(disk, horizon);
     let rows = writes.len();
     disk.push(writes);
