@@ -7,6 +7,8 @@
 //! | [`network`] | the network under load: separate processes, or one that is there |
 //! | [`objects`] | operations on a shared object, beside payments; the same among distant replicas |
 //! | [`crossing`] | what payments cost that leave their shard, and what a relay does |
+//! | [`index`] | the cost of the index of payments as history grows, and of a look-up |
+//! | [`replica`] | what one replica carries with the machine to itself |
 //! | [`peers`] | writes, reads and watchers beside etcd and PostgreSQL |
 //! | [`hostile`] | payments, a chat and a shielded pool while strangers attack them and their shard |
 //! | [`proofs`] | what a recursive proof costs |
@@ -16,6 +18,7 @@
 
 pub mod crossing;
 pub mod hostile;
+pub mod index;
 pub mod interrupt;
 pub mod load;
 pub mod measure;
@@ -24,5 +27,6 @@ pub mod objects;
 pub mod peers;
 pub mod posts;
 pub mod proofs;
+pub mod replica;
 pub mod report;
 pub mod result;

@@ -52,6 +52,10 @@ enum Command {
     /// The CPU time of payments that leave their shard, and of a further hop, beside payments that
     /// stay.
     Crossing(smt_bench::crossing::Options),
+    /// The cost of indexing payments as history grows, and the time to find one.
+    Index(smt_bench::index::Options),
+    /// The payments that one replica of four carries with the machine to itself, as history grows.
+    Replica(smt_bench::replica::Options),
     /// Writes, reads and watchers beside etcd and PostgreSQL.
     Peers(smt_bench::peers::Options),
     /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while
@@ -111,6 +115,8 @@ fn main() -> ExitCode {
         Command::Crossing(options) => {
             smt_bench::crossing::run(&options).map(|()| ExitCode::SUCCESS)
         }
+        Command::Index(options) => smt_bench::index::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Replica(options) => smt_bench::replica::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Peers(options) => smt_bench::peers::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Hostile(options) => smt_bench::hostile::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Attack(options) => {

@@ -6,6 +6,7 @@
 //! | [`namespaces`] | delay and loss between replicas, by `benches/shaper` |
 //! | [`hostile`] | a peer that floods the replicas |
 //! | [`liar`] | a replica that lies to its committee |
+//! | `seat` | a replica's place among its peers, taken by the harness |
 //! | [`prover`] | a prover that runs beside them |
 //! | [`router`] | the packets between them |
 //! | [`access`] | the flags that name a running network and a key |
@@ -18,4 +19,5 @@ pub mod namespaces;
 pub mod processes;
 pub mod prover;
 pub mod router;
+pub(crate) mod seat;
 pub mod target;

@@ -110,8 +110,8 @@ pub struct Options {
     /// Hot accounts per shard.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub hot_accounts: u32,
-    /// Date each payment's request id so many seconds earlier. Replicas look old ids up on disk,
-    /// and refuse those from before they had their state.
+    /// Date each payment's request id so many seconds earlier. Replicas refuse ids from before
+    /// they had their state.
     #[arg(long, value_name = "S", default_value_t = 0)]
     pub id_age: u64,
     /// Exponential gaps between payments instead of even ones.

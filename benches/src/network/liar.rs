@@ -6,20 +6,17 @@
 //! orders no operation when it is its turn, and it answers every request falsely.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use anyhow::{Context, Result};
 use serde_json::json;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_genesis::keys::ReplicaSecrets;
-use smt_genesis::{AddressBook, KeyFile, network_of};
-use smt_gossip::{Bytes, PeerId, SwarmConfig, SwarmEvent, SwarmHandle, keypair_from_seed};
-use smt_replica::peers::{Authenticator, PeerBook, forwarded, tag};
+use smt_gossip::{Bytes, SwarmEvent};
+use smt_replica::peers::forwarded;
 use smt_replica::sync;
-use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
-use smt_types::{Bitmap, Bounded, Canonical as _, Digest, Epoch, ReplicaIndex, Signer as _};
+use smt_types::message::{MAX_MESSAGE_BYTES, Message};
+use smt_types::{Bitmap, Bounded, Canonical as _, Digest, Epoch, Signer as _};
 
-use super::target;
+use super::seat::{Founded, Seat};
 use crate::interrupt::interrupted;
 
 /// After so many pairs of records, the liar sends both of each pair to everybody. Until then, no
@@ -47,11 +44,7 @@ pub struct Lies {
 }
 
 struct Liar {
-    seat: ReplicaIndex,
-    secrets: ReplicaSecrets,
-    swarm: SwarmHandle,
-    /// The other members of its committee.
-    committee: Vec<PeerId>,
+    seat: Seat,
     lies: Lies,
 }
 
@@ -82,9 +75,9 @@ impl Liar {
         self.lies.pairs = self.lies.pairs.saturating_add(1);
         let shown = if self.lies.pairs > SECRET_PAIRS { 2 } else { 1 };
         let mut pair = [one, other].map(|message| Bytes::from(message.to_bytes()));
-        for peer in &self.committee {
+        for (_, peer) in &self.seat.committee {
             // A peer may have disconnected the liar.
-            self.swarm.send_all(*peer, pair.iter().take(shown).cloned().collect()).ok();
+            self.seat.swarm.send_all(*peer, pair.iter().take(shown).cloned().collect()).ok();
             pair.reverse();
         }
     }
@@ -96,8 +89,8 @@ impl Liar {
         let bits = |honest: &Bitmap| Bitmap::from_fn(honest.count(), |_| agrees);
         macro_rules! signed {
             ($record:ident) => {{
-                $record.replica = self.seat;
-                $record.signature = self.secrets.sign(&$record.digest());
+                $record.replica = self.seat.index;
+                $record.signature = self.seat.secrets.sign(&$record.digest());
                 $record
             }};
         }
@@ -124,7 +117,7 @@ impl Liar {
             }
             Message::HeaderSignature(mut signed) => {
                 signed.header.state = digest(signed.header.state);
-                signed.signature = signed.header.sign(self.seat, &self.secrets);
+                signed.signature = signed.header.sign(self.seat.index, &self.seat.secrets);
                 Message::HeaderSignature(signed)
             }
             _ => return None,
@@ -159,27 +152,9 @@ pub fn run(options: &Options) -> Result<Lies> {
 }
 
 async fn lie(options: &Options) -> Result<Lies> {
-    let genesis = target::read(&options.network.join("genesis.bin"))?;
-    let (network, hash) = network_of(&genesis)?;
-    let secrets = KeyFile::read(&options.keys)?.secrets();
-    let own_peer = secrets.peer_id()?;
-    let places = AddressBook::read(&options.network.join("network.toml"))?.places;
-    let (own, others): (Vec<_>, Vec<_>) =
-        places.into_iter().partition(|(_, place)| place.peer == own_peer);
-    let (me, place): (NodeId, _) =
-        own.into_iter().next().context("these keys have no seat in the address book")?;
-
-    let (signer, book) = (Box::new(secrets.clone()), Arc::new(PeerBook::default()));
-    let authenticator = Arc::new(Authenticator::new(me, signer, hash, Arc::new(network), book));
-    let keypair = keypair_from_seed(&mut secrets.identity_seed())?;
-    let mut config = SwarmConfig::loopback(keypair, tag(genesis.network, hash), authenticator, &[]);
-    config.listen = place.addr;
-    let (swarm, mut events) = smt_gossip::spawn(config).await?;
-    others.iter().for_each(|(_, place)| swarm.add_peer(place.peer_addr()));
-
-    let members = others.iter().filter(|(node, _)| node.shard == me.shard);
-    let committee = members.map(|(_, place)| place.peer).collect();
-    let mut liar = Liar { seat: me.replica, secrets, swarm, committee, lies: Lies::default() };
+    let founded = Founded::read(&options.network)?;
+    let (seat, mut events) = founded.take_seat(&options.keys, |_| true).await?;
+    let mut liar = Liar { seat, lies: Lies::default() };
     let mut interrupt = std::pin::pin!(interrupted());
     loop {
         tokio::select! {

@@ -149,7 +149,7 @@ impl Processes {
     /// `smt-node dev`. Returns the replicas' URLs.
     fn start_one(&mut self, spec: &Spec, wrap: Wrap<'_>) -> Result<Vec<String>> {
         let mut command =
-            self.home.command(&format!("dev --json --rpc-port 0 {}", shape_flags(spec)));
+            self.home.command(&format!("dev --json --rpc-port 0 {}", shape_flags(&spec.shape)));
         command.arg("--state").arg(self.home.path("state"));
         self.spawn("all replicas", "dev", &command, wrap)?;
         let ready: DevReady = self.replicas.last().context("no process")?.ready(READY)?;
@@ -173,7 +173,7 @@ impl Processes {
         )?;
         let flags = format!(
             "{} {} --host {hosts} --base-port {port}",
-            shape_flags(spec),
+            shape_flags(&spec.shape),
             spec.genesis_flags
         );
         output(&mut self.home.genesis(&flags))?;
@@ -303,9 +303,8 @@ pub(crate) fn example(node: &Path, name: &str) -> Result<PathBuf> {
 }
 
 /// What the network is made of, in flags that `smt-node genesis` and `smt-node dev` share.
-fn shape_flags(spec: &Spec) -> String {
-    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, public_limits, .. } =
-        spec.shape;
+pub(crate) fn shape_flags(shape: &Shape) -> String {
+    let Shape { shards, replicas, seed, epoch_ms, accounts, balance, public_limits, .. } = *shape;
     let limits = if public_limits { " --public-limits" } else { "" };
     format!(
         "--shards {shards} --replicas {replicas} --seed {seed} --epoch-ms {epoch_ms} --accounts \
