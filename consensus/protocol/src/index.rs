@@ -17,7 +17,6 @@ mod sorted;
 
 pub use sorted::{COLUMNS, SortedRows};
 
-use crate::context::Cx;
 use crate::ports::{JoinedPayment, Known, Reader, Write, arrived, history_order, recorded};
 use crate::stored::{
     self, CREDITED, HISTORY, HistoryRow, INDEXED, Manifest, PAYMENTS, REQUESTS, UNINDEXED,
@@ -129,15 +128,15 @@ impl CutContents {
         arrived(self.shard, &self.consumed).filter(|(_, _, credit)| credit.has_money())
     }
 
-    /// Stores the manifest, in the same commit as the cut, and passes the driver the rows.
-    pub(crate) fn store(self, cx: &mut Cx<'_>) {
+    /// Adds the manifest to the cut's `writes`, and returns the rows for the driver, if any.
+    pub(crate) fn store(self, writes: &mut Vec<Write>) -> Option<Arc<CutRows>> {
         let CutContents { shard, epoch, ref payments, ref consumed, has_histories, .. } = self;
         if payments.is_empty() && consumed.is_empty() && self.paid.is_empty() && self.fees.is_none()
         {
-            return;
+            return None;
         }
         if !has_histories {
-            cx.write(stored::HISTORIES_SINCE.put((), &Epoch(epoch.0.saturating_add(1))));
+            writes.push(stored::HISTORIES_SINCE.put((), &Epoch(epoch.0.saturating_add(1))));
         }
         let ends = |parcels: &[Parcel]| parcels.iter().map(|parcel| parcel.after().count).collect();
         let manifest = Manifest {
@@ -149,9 +148,9 @@ impl CutContents {
             fees: self.fees.clone(),
             has_histories,
         };
-        cx.effects.writes.extend(manifest.batch_rows(epoch));
-        cx.write(UNINDEXED.put(epoch, &manifest));
-        cx.effects.index.push(self.into());
+        writes.extend(manifest.batch_rows(epoch));
+        writes.push(UNINDEXED.put(epoch, &manifest));
+        Some(self.into())
     }
 
     fn rows(&self) -> SortedRows {

@@ -216,7 +216,7 @@ impl Parts {
         let paid = contents.paid.iter().chain(&contents.fees);
         paid.for_each(|credit| certify.queue_for_apply(credit.payee));
         certify.requests.add_cut(cx, value.epoch, &contents.payments);
-        contents.store(cx);
+        cx.effects.index.extend(contents.store(&mut cx.effects.writes));
         certify.close_batches(cx, value);
         certify.note_passed(cx);
         cx.clocks.execute(cx.now, &decision);

@@ -7,26 +7,17 @@ use crate::{Store, StoreContext, StoreError, files};
 use rocksdb::DB;
 use rocksdb::checkpoint::Checkpoint;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::{fs, io};
 
 pub(super) fn clear(dir: &Path) -> Result<(), StoreError> {
-    remove(&Store::copy_dir(dir))
+    files::remove(&Store::copy_dir(dir))
 }
 
 fn exchange(one: &Path, other: &Path) -> Result<(), StoreError> {
     renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE)
         .map_err(|errno| StoreError::io("exchange with its copy", other, errno.into()))
-}
-
-pub(super) fn remove(dir: &Path) -> Result<(), StoreError> {
-    match fs::remove_dir_all(dir) {
-        Err(source) if source.kind() != io::ErrorKind::NotFound => {
-            Err(StoreError::io("clear", dir, source))
-        }
-        _ => Ok(()),
-    }
 }
 
 impl Store {
@@ -43,14 +34,14 @@ impl Store {
     ) -> Result<(), E> {
         let _lock = files::LockFile::acquire(dir)?;
         let (part, target) = (dir.join("store.part"), files::store_dir(dir));
-        remove(&part)?;
+        files::remove(&part)?;
         fill(Arc::new(Store::open(&part, context, identity)?))?;
         // Check that `fill` has closed the new store, by taking and releasing its lock.
         drop(files::LockFile::acquire(&part)?);
         renameat_with(CWD, files::store_dir(&part), CWD, &target, RenameFlags::NOREPLACE)
             .map_err(|errno| StoreError::io("create", &target, errno.into()))?;
         files::sync_dir(dir)?;
-        Ok(remove(&part)?)
+        Ok(files::remove(&part)?)
     }
 
     /// Creates and opens a copy of this store. The copy shares RocksDB's immutable table files

@@ -307,3 +307,13 @@ fn parse_secret(text: &str) -> Option<[u8; 16]> {
     }
     u128::from_str_radix(text, 16).ok().map(u128::to_be_bytes)
 }
+
+/// Removes a directory with its contents, if it exists.
+pub(super) fn remove(dir: &Path) -> Result<(), StoreError> {
+    match fs::remove_dir_all(dir) {
+        Err(source) if source.kind() != io::ErrorKind::NotFound => {
+            Err(StoreError::io("clear", dir, source))
+        }
+        _ => Ok(()),
+    }
+}

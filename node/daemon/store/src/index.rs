@@ -148,7 +148,7 @@ impl Store {
         }
         // Without a stamp, nothing relies on what an interrupted first flush has left.
         let dir = files::index_dir(&self.dir);
-        crate::copy::remove(&dir)?;
+        files::remove(&dir)?;
         let created = Tables::create(&dir, &self.index.context)
             .map_err(|source| self.writer.fail(&self.dir, "create the index", source))?;
         files::sync_dir(&files::store_dir(&self.dir))?;
