@@ -470,6 +470,10 @@ impl Certify {
             return;
         }
         pending.refused_by.insert(voter);
+        // Our own floor may have passed the id since we admitted the payment.
+        if self.requests.refuses(cx, slot.payer.into(), &payment).is_some() {
+            pending.refused_by.insert(cx.me().replica);
+        }
         let committee = &cx.id.committee;
         if committee.size().saturating_sub(pending.refused_by.len()) >= committee.quorum() {
             return;

@@ -281,3 +281,10 @@ fn a_late_replica_gets_a_held_cut_whose_quorum_is_overdue() {
 fn a_payment_is_final_under_the_committee_that_its_records_name() {
     passes(9_229_024, Options { small: true, fetch: true, ..Options::default() });
 }
+
+/// One seat of a triad is dead, and both others forget a waiting payment's id. Until the gateway
+/// gives the payment up, it keeps its payer from using the seq.
+#[test]
+fn a_gateway_counts_its_own_refusal_of_an_id() {
+    passes(9_700_349, Options { small: true, ids: true, ..Options::default() });
+}
