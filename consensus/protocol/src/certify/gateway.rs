@@ -470,7 +470,8 @@ impl Certify {
             return;
         }
         pending.refused_by.insert(voter);
-        // Our own floor may have passed the id since we admitted the payment.
+        // This replica votes too, but its own refusals do not arrive here. It may refuse the id by
+        // now, for example because it has forgotten ids that old since it admitted the payment.
         if self.requests.refuses(cx, slot.payer.into(), &payment).is_some() {
             pending.refused_by.insert(cx.me().replica);
         }
