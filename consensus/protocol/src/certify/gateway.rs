@@ -428,12 +428,10 @@ impl Certify {
         if was_open && voter != cx.me().replica {
             self.note_answer(cx, digest, voter);
         }
+        self.note_spent_ids(cx, voter, &digest, &advice);
         for (index, refusal) in advice {
             let item = self.batches.get(&digest).and_then(|state| state.item(index));
-            let Some((_, id, slot)) = item else { continue };
-            if refusal == VoteRefusal::SpentId {
-                self.note_spent_id(cx, voter, slot, id);
-            }
+            let Some((_, _, slot)) = item else { continue };
             // Accept a conflicting payment only for the refused slot. Without this check, a voter
             // could make us remember any number of other slots.
             if let VoteRefusal::Locked(other) = refusal
@@ -459,6 +457,22 @@ impl Certify {
         true
     }
 
+    /// Counts the request ids that a voter has refused in one of our batches. That voter can be this
+    /// replica, whose floor may have passed an id since it admitted the payment.
+    pub(super) fn note_spent_ids(
+        &mut self,
+        cx: &mut Cx<'_>,
+        voter: ReplicaIndex,
+        digest: &Digest,
+        advice: &[(u16, VoteRefusal)],
+    ) {
+        for (index, _) in advice.iter().filter(|(_, refusal)| *refusal == VoteRefusal::SpentId) {
+            if let Some((_, id, slot)) = self.batches.get(digest).and_then(|it| it.item(*index)) {
+                self.note_spent_id(cx, voter, slot, id);
+            }
+        }
+    }
+
     /// Gives a payment up once so many voters have refused its request id that no quorum is left.
     fn note_spent_id(&mut self, cx: &mut Cx<'_>, voter: ReplicaIndex, slot: Slot, id: PaymentId) {
         let Some(pending) = self.mempool.get_mut(&slot).filter(|pending| pending.id == id) else {
@@ -470,11 +484,6 @@ impl Certify {
             return;
         }
         pending.refused_by.insert(voter);
-        // This replica votes too, but its own refusals do not arrive here. It may refuse the id by
-        // now, for example because it has forgotten ids that old since it admitted the payment.
-        if self.requests.refuses(cx, slot.payer.into(), &payment).is_some() {
-            pending.refused_by.insert(cx.me().replica);
-        }
         let committee = &cx.id.committee;
         if committee.size().saturating_sub(pending.refused_by.len()) >= committee.quorum() {
             return;

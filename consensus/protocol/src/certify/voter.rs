@@ -359,7 +359,9 @@ impl Certify {
             state.voted = true;
             state.votes.add(vote.clone().into());
         }
-        if gateway != cx.me() {
+        if gateway == cx.me() {
+            self.note_spent_ids(cx, gateway.replica, &digest, &advice);
+        } else {
             let certified_in = self.certificates_for(&digest, &advice, gateway);
             self.send_vote(cx, gateway, vote, advice, &certified_in);
         }

@@ -4,7 +4,7 @@ mod calls;
 
 use crate::restart::{Exports, execute, exports, newest};
 use smt_consensus::requests::Spent;
-use smt_consensus::{Ledger as _, Stage, stored};
+use smt_consensus::{Event, Ledger as _, Reject, Stage, stored};
 use smt_restart::report::Reason;
 use smt_restart::{Choices, LastCut, RestartError};
 use smt_sim::lab::{Lab, Mail, pay};
@@ -255,6 +255,24 @@ fn a_lock_whose_id_is_too_old_for_others_sleeps_and_its_payer_goes_on() {
         assert!((0..4).any(|_| pays(&mut lab, 2, &old, Revoke)), "{refusing} refuse");
         assert_eq!(lab.balance(0, &old.payer.address()), START);
     }
+}
+
+#[test]
+fn a_gateway_counts_its_own_refusal_of_an_id() {
+    let (mut lab, old) = forgetful(2);
+    // Both replicas admit this id, but forget its time while it waits for the payer's first seq.
+    let waiting = Payment { request: RequestId::new(lab.now - 90 * SECOND, [7; 10]), ..old };
+    let (forgotten, fresh) = (order(&lab, 2, lab.now - 80 * SECOND), order(&lab, 1, lab.now));
+    lab.submit(0, &attempt(&waiting, Pay, 1));
+    lab.submit(0, &attempt(&forgotten, Pay, 0));
+    lab.live(1_600_000, |_| true);
+    assert_eq!([0, 1].map(|node| spent(&lab, node, &waiting)), [Some(Spent::TooOld); 2]);
+    assert_eq!(lab.replica(0).queued(), 1);
+
+    lab.submit(0, &attempt(&fresh, Pay, 0));
+    lab.live(100_000, |_| true);
+    let is_given_up = |(_, event): &(usize, Event)| matches!(event, Event::GaveUp { reject: Reject::IdTooOld { id }, .. } if *id == waiting.request);
+    assert!(lab.events.iter().any(is_given_up));
 }
 
 #[test]

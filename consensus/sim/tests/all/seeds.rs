@@ -285,6 +285,6 @@ fn a_payment_is_final_under_the_committee_that_its_records_name() {
 /// One seat of a triad is dead, and both others forget a waiting payment's id. Until the gateway
 /// gives the payment up, it keeps its payer from using the seq.
 #[test]
-fn a_gateway_counts_its_own_refusal_of_an_id() {
+fn a_forgotten_id_frees_its_seq_with_a_seat_down() {
     passes(9_700_349, Options { small: true, ids: true, ..Options::default() });
 }
