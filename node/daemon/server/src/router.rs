@@ -9,6 +9,7 @@
 //! as `Custom` are routed by hand-written functions instead.
 
 pub(crate) mod access;
+mod submit;
 
 use crate::context;
 use crate::faucet::Faucet;
@@ -16,10 +17,10 @@ use crate::faucet::service::FaucetService;
 use crate::feeds::Feeds;
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
+use crate::objects::Objects;
 use crate::objects::trace::Tracer;
-use crate::objects::{Objects, is_unaccepted};
+use crate::payments::Payments;
 use crate::payments::accounts::Accounts;
-use crate::payments::counters::Outcome;
 use crate::payments::epochs;
 use crate::payments::lookup::{Lookup, Search};
 use crate::payments::receipts::Receipts;
@@ -27,7 +28,6 @@ use crate::payments::records::Records;
 use crate::payments::requests;
 use crate::payments::seq_search::SeqSearch;
 use crate::payments::submit::Gateway;
-use crate::payments::{Payments, only};
 use crate::proofs::exchange::ProofExchange;
 use crate::proofs::paths::Paths;
 use crate::proofs::snapshots::Snapshots;
@@ -38,7 +38,7 @@ use crate::status::genesis::GenesisFile;
 use crate::status::seats::Committee;
 use access::Access;
 use futures::FutureExt as _;
-use futures::future::{BoxFuture, join_all};
+use futures::future::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_api::check::decode;
@@ -53,9 +53,6 @@ use smt_replica::seat::SeatService;
 use smt_types::operation::MAX_OPERATION_BYTES;
 use smt_types::{Canonical as _, PaymentId, ShardAddress};
 use std::sync::Arc;
-
-/// How many payments of an earlier network are looked up at once for one call.
-const LOOK_UPS_AT_ONCE: usize = 16;
 
 /// The services of a node. Each depends only on the fields above it.
 pub(crate) struct Router {
@@ -247,82 +244,6 @@ impl Router {
         let request = Request::waiting(methods::GetEpochs::NAME, &params);
         let answer = self.forwarder.ask_shard(shard, &request).await;
         self.retry_if_pruned::<methods::GetEpochs>(shard, &params, answer).await
-    }
-
-    async fn submit_transactions(
-        &self,
-        params: schema::SubmitTransactions,
-    ) -> Result<schema::SubmittedAll, RpcError> {
-        if self.node.level() == 0 {
-            // With a single shard, a full queue refuses the whole call early. In larger networks,
-            // some payments may belong to shards whose queues have room.
-            self.gateway.check_room(params.payments.len())?;
-        }
-        let (wait, timeout) = (params.wait_for(), params.timeout());
-        let outcomes = context::within(timeout, self.submit_all(&params.payments, wait)).await;
-        Ok(schema::SubmittedAll { outcomes: outcomes.into_iter().map(Into::into).collect() })
-    }
-
-    async fn submit_transaction(
-        &self,
-        params: schema::SubmitTransaction,
-    ) -> Result<schema::Submitted, RpcError> {
-        let wait = params.wait_for();
-        only(self.submit_all(&[params.payment], wait).await)
-    }
-
-    /// Submits payments. If one was already paid before a restart of the network, its outcome is
-    /// its old receipt.
-    async fn submit_all(&self, payments: &[HexBytes], wait: schema::WaitFor) -> Vec<Outcome> {
-        let mut outcomes = self.payments.submit_all(payments, wait).await;
-        let is_foreign = |error: &RpcError| error.kind == ErrorKind::WrongNetwork;
-        let mut foreign = Vec::from_iter(payments.iter().zip(&mut outcomes));
-        foreign.retain(|(_, outcome)| outcome.as_ref().is_err_and(is_foreign));
-        for part in foreign.chunks_mut(LOOK_UPS_AT_ONCE) {
-            let found = join_all(part.iter().map(|(payment, _)| self.paid_before_restart(payment)));
-            let found = found.await;
-            for ((_, outcome), earlier) in part.iter_mut().zip(found) {
-                if let Some(earlier) = earlier {
-                    **outcome = earlier;
-                }
-            }
-        }
-        outcomes
-    }
-
-    /// Returns the outcome of a payment that an earlier network has made, or the error that keeps
-    /// this node from telling. Returns `None` if no earlier network has made it.
-    async fn paid_before_restart(&self, payment: &HexBytes) -> Option<Outcome> {
-        let payment = smt_api::convert::signed_payment(payment).ok()?.payment;
-        self.node.view.genesis.ancestor(payment.network)?;
-        let (id, shard) = (payment.id().into(), payment.payer.address().shard(self.node.level()));
-        match self.answer_in::<methods::GetReceipt>(shard, CUTS, schema::ById { id }).await {
-            Ok(found) => {
-                let (stage, receipt) = (schema::Stage::Credited, Some(found.receipt));
-                Some(Ok(schema::Submitted { id, stage, shard: shard.into(), epoch: None, receipt }))
-            }
-            Err(error) => error.retryable.then_some(Err(error)),
-        }
-    }
-
-    /// Submits a signed operation to its object's shard, and waits for the result. If a remote
-    /// replica refuses the operation for a reason that may not apply at other replicas
-    /// (`is_unaccepted`), such as missing gas, that refusal alone does not fail the call.
-    async fn submit_operation(
-        &self,
-        operation: HexBytes,
-    ) -> Result<schema::OperationResult, RpcError> {
-        let signed = signed_operation(&operation, MAX_OPERATION_BYTES)?;
-        match signed.operation.object.shard(self.node.level()) {
-            shard if self.node.is_replica_of(shard) => {
-                self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await
-            }
-            shard => {
-                self.forwarder
-                    .offer(shard, &Request::new(forwarded::OPERATE, operation.0), is_unaccepted)
-                    .await
-            }
-        }
     }
 
     async fn get_outcome(
