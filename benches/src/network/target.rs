@@ -135,16 +135,11 @@ impl Target {
                 Genesis::read(&bytes.0).context("the endpoint's genesis")?.0
             }
         };
-        for shard in 0..ShardAddress::count(genesis.level) {
-            if endpoints.iter().all(|endpoint| endpoint.shard != shard) {
-                endpoints.push(Endpoint {
-                    shard,
-                    replica: 0,
-                    is_replica: false,
-                    client: first.clone(),
-                });
-            }
-        }
+        let served: BTreeSet<u32> = endpoints.iter().map(|endpoint| endpoint.shard).collect();
+        let others = (0..ShardAddress::count(genesis.level)).filter(|it| !served.contains(it));
+        let forwarding =
+            |shard| Endpoint { shard, replica: 0, is_replica: false, client: first.clone() };
+        endpoints.extend(others.map(forwarding));
         endpoints.sort_by_key(|endpoint| (endpoint.shard, endpoint.replica));
         endpoints.dedup_by_key(|endpoint| (endpoint.shard, endpoint.replica));
         Ok(Target { genesis, hash: Digest(hash.0), endpoints })
