@@ -117,8 +117,8 @@ impl Tables {
     /// Makes the rows of `cuts` durable, and then `stamp`. Returns the bytes of the new tables.
     pub(super) fn add(&self, cuts: &[Arc<CutRows>], stamp: u64) -> Result<u64, Error> {
         let rows = |lower: &[u8], upper: &[u8]| {
-            let each = Vec::from_iter(cuts.iter().rev().map(|cut| cut.rows.range(lower, upper)));
-            merge(each, Order::Ascending)
+            let each = cuts.iter().rev().map(|cut| cut.rows.range(lower, upper).map(with_head));
+            merge(each.collect(), Order::Ascending).map(|((_, key), value)| (key, value))
         };
         let (ids, stamp) = ([Column::Request as u8], stamp.to_le_bytes());
         let others = self.ingest(Column::Payment, rows(&[], &ids))?;
@@ -165,4 +165,9 @@ impl Tables {
     pub(super) fn copy_to(&self, dir: &Path) -> Result<(), Error> {
         Checkpoint::new(&self.db)?.create_checkpoint(dir)
     }
+}
+
+/// Puts the first eight bytes of a key before it as a number, which decides most comparisons.
+fn with_head<V>((key, value): (&[u8], V)) -> ((u64, &[u8]), V) {
+    ((key.first_chunk().map_or(0, |head| u64::from_be_bytes(*head)), key), value)
 }
