@@ -105,7 +105,8 @@ impl Address {
     /// Returns whether this address has the form of an object's address. The object need not exist.
     #[must_use]
     pub fn is_object(&self) -> bool {
-        Address::of_object(self.0) == *self
+        let (first, second) = crate::hash::halves(&self.0);
+        first == !second
     }
 
     /// Returns the address's *family*: the first nine trits of its key path. Objects of one family

@@ -28,6 +28,7 @@
 
 use super::{Item, KeyCache, PublicKey};
 use crate::CONTEXT_BATCH_CHECK;
+use ark_ff::{BigInt, Fp256, MontBackend, MontConfig, PrimeField as _};
 use curve25519_dalek::constants::{ED25519_BASEPOINT_COMPRESSED, ED25519_BASEPOINT_POINT};
 use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::Scalar;
@@ -96,12 +97,36 @@ pub(super) fn challenge(r: &[u8; 32], key: &PublicKey, message: &[u8]) -> Scalar
     Scalar::from_bytes_mod_order_wide(&hash.into())
 }
 
+/// ℓ, the order of the base point.
+#[derive(MontConfig)]
+#[modulus = "7237005577332262213973186563042994240857116359379907606001950938285454250989"]
+#[generator = "2"]
+struct Order;
+
+/// A number mod ℓ. It is faster than a [`Scalar`], which is unpacked for every operation.
+type Coefficient = Fp256<MontBackend<Order, 4>>;
+
+/// Reads a little-endian number. Returns `None` unless it is below ℓ.
+fn coefficient(bytes: &[u8; 32]) -> Option<Coefficient> {
+    let mut words = [0; 4];
+    for (word, bytes) in words.iter_mut().zip(bytes.as_chunks().0) {
+        *word = u64::from_le_bytes(*bytes);
+    }
+    Coefficient::from_bigint(BigInt(words))
+}
+
+fn bytes_of(coefficient: Coefficient) -> [u8; 32] {
+    let mut bytes = [0; 32];
+    bytes.copy_from_slice(coefficient.into_bigint().0.map(u64::to_le_bytes).as_flattened());
+    bytes
+}
+
 /// The terms of the batch equation, with all signs flipped. The batch is valid if their sum has
 /// small order, which means that 8 times the sum is 0.
 struct Sum {
-    base: Scalar,
+    base: Coefficient,
     /// Each distinct key, with its coefficient.
-    keys: Vec<(PublicKey, Scalar)>,
+    keys: Vec<(PublicKey, Coefficient)>,
     /// Each signature's R, with its coefficient before the bias is subtracted.
     nonces: Vec<([u8; 32], u128)>,
 }
@@ -120,25 +145,25 @@ impl Sum {
             bytes.extend_from_slice(&signature.0);
         }
         let mut random = ChaCha20Rng::from_seed(blake3::derive_key(CONTEXT_BATCH_CHECK, &bytes));
-        let bias = Scalar::from(bias);
+        let bias = Coefficient::from(bias);
 
         // Sort by key, so that the signatures of one key are adjacent and can share a term.
         let mut sorted: Vec<&Item> = items.iter().collect();
         sorted.sort_unstable_by_key(|item| item.0);
         let mut sum = Sum {
-            base: Scalar::ZERO,
+            base: Coefficient::default(),
             keys: Vec::with_capacity(items.len()),
             nonces: Vec::with_capacity(items.len()),
         };
         for (key, digest, signature) in sorted {
             let (r, s) = signature.halves();
-            let s = Option::<Scalar>::from(Scalar::from_canonical_bytes(s))?;
+            let s = coefficient(&s)?;
             let mut bits = [0; 16];
             random.fill_bytes(&mut bits);
             let bits = u128::from_le_bytes(bits);
-            let z = Scalar::from(bits) - bias;
+            let z = Coefficient::from(bits) - bias;
             sum.base -= z * s;
-            let part = z * challenge(&r, key, &digest.0);
+            let part = z * coefficient(challenge(&r, key, &digest.0).as_bytes())?;
             match sum.keys.last_mut() {
                 Some((last, of_key)) if last == key => *of_key += part,
                 _ => sum.keys.push((*key, part)),
@@ -149,7 +174,8 @@ impl Sum {
     }
 
     fn is_small_portable(&self, cache: Option<&KeyCache>) -> bool {
-        let scalars = self.keys.iter().map(|(_, scalar)| *scalar).chain([self.base]);
+        let long = self.keys.iter().map(|(_, coefficient)| *coefficient).chain([self.base]);
+        let scalars = long.map(|coefficient| Scalar::from_bytes_mod_order(bytes_of(coefficient)));
         let keys = self
             .keys
             .iter()
@@ -171,7 +197,7 @@ impl Sum {
         // to the 256-bit coefficients, and the nonces' 128 bits already include it.
         let long: Vec<lanes::Term<4>> = keys
             .chain([base])
-            .map(|(point, scalar)| (point, lanes::biased(scalar.as_bytes(), width)))
+            .map(|(point, scalar)| (point, lanes::biased(&bytes_of(*scalar), width)))
             .collect();
         let short: Vec<lanes::Term<2>> =
             self.nonces.iter().map(|(r, bits)| (*r, lanes::words(*bits))).collect();

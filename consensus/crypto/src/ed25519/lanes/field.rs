@@ -174,20 +174,7 @@ impl Field {
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn square(&self) -> Field {
-        self.square_times(1)
-    }
-
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    #[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
-    fn square_times(&self, times: u32) -> Field {
-        assert_at_most(&self.0, LIMB_MAX);
-        // SAFETY: the unsafe branch runs only if the processor has IFMA.
-        if has_ifma() {
-            unsafe { ifma::square_times(self, times) }
-        } else {
-            narrow::square_times(self, times)
-        }
+        square_times([*self], 1)[0]
     }
 
     /// Takes `other` in the lanes whose bit is set in `mask`, and `self` in the rest.
@@ -241,22 +228,39 @@ impl Field {
     }
 }
 
-/// Computes x^((p − 5)/8) = x^(2²⁵² − 3), the power that a square root needs. The intermediate
-/// results are x^(2ⁿ − 1) for n = 2, 4, 5, 10, 20, 40, 50, 100, 200, 250.
 #[inline]
 #[target_feature(enable = "avx512f")]
-pub(super) fn pow_p58(x: &Field) -> Field {
-    let n2 = x.square().mul(x);
-    let n4 = n2.square_times(2).mul(&n2);
-    let n5 = n4.square().mul(x);
-    let n10 = n5.square_times(5).mul(&n5);
-    let n20 = n10.square_times(10).mul(&n10);
-    let n40 = n20.square_times(20).mul(&n20);
-    let n50 = n40.square_times(10).mul(&n10);
-    let n100 = n50.square_times(50).mul(&n50);
-    let n200 = n100.square_times(100).mul(&n100);
-    let n250 = n200.square_times(50).mul(&n50);
-    n250.square_times(2).mul(x)
+#[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
+fn square_times<const N: usize>(fields: [Field; N], times: u32) -> [Field; N] {
+    fields.iter().for_each(|field| assert_at_most(&field.0, LIMB_MAX));
+    // SAFETY: the unsafe branch runs only if the processor has IFMA.
+    if has_ifma() {
+        unsafe { ifma::square_times(fields, times) }
+    } else {
+        fields.map(|field| narrow::square_times(&field, times))
+    }
+}
+
+/// Computes x^((p − 5)/8) = x^(2²⁵² − 3), the power that a square root needs, for `N` vectors side
+/// by side. The intermediate results are x^(2ⁿ − 1) for n = 2, 4, 5, 10, 20, 40, 50, 100, 200, 250.
+#[inline]
+#[target_feature(enable = "avx512f")]
+pub(super) fn pow_p58<const N: usize>(x: [Field; N]) -> [Field; N] {
+    let square_and_mul = |base: [Field; N], times: u32, factor: [Field; N]| -> [Field; N] {
+        let squared = square_times(base, times);
+        core::array::from_fn(|i| squared[i].mul(&factor[i]))
+    };
+    let n2 = square_and_mul(x, 1, x);
+    let n4 = square_and_mul(n2, 2, n2);
+    let n5 = square_and_mul(n4, 1, x);
+    let n10 = square_and_mul(n5, 5, n5);
+    let n20 = square_and_mul(n10, 10, n10);
+    let n40 = square_and_mul(n20, 20, n20);
+    let n50 = square_and_mul(n40, 10, n10);
+    let n100 = square_and_mul(n50, 50, n50);
+    let n200 = square_and_mul(n100, 100, n100);
+    let n250 = square_and_mul(n200, 50, n50);
+    square_and_mul(n250, 2, x)
 }
 
 #[cfg(test)]

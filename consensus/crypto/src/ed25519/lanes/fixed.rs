@@ -36,7 +36,7 @@ pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table
 pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
     let mut encodings = [NEUTRAL_ENCODING; 8];
     encodings[0] = *r;
-    let (nonce, valid) = super::point::decompress(&encodings);
+    let [(nonce, valid)] = super::point::decompress(&[encodings]);
     // Start with −R in lane 0. The mask 0xff makes `add_affine` subtract in all lanes.
     let mut sum = Extended::neutral().add_affine(&nonce, 0xff);
     for (table, coefficient) in terms {

@@ -85,25 +85,37 @@ fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
     columns
 }
 
-/// Decompresses eight points by the rules of ZIP-215: y is taken mod p, and the sign bit is ignored
-/// if x = 0. Returns the points, and the mask of the lanes whose bytes encode a curve point. The
-/// other lanes hold meaningless values.
+/// Decompresses `N` groups of eight points by the rules of ZIP-215: y is taken mod p, and the sign
+/// bit is ignored if x = 0. Returns the points, and the mask of the lanes whose bytes encode a curve
+/// point. The other lanes hold meaningless values.
 ///
-/// Most of the time goes into the square root, which needs 254 consecutive squarings. These keep
-/// the processor's multiplier fully busy, so interleaving two square roots would be no faster.
+/// Most of the time goes into the square root, which needs 254 consecutive squarings. Each waits
+/// for the one before, so a wide processor has room for those of a second group.
 #[inline]
 #[target_feature(enable = "avx512f")]
-pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
+pub(super) fn decompress<const N: usize>(groups: &[[[u8; 32]; 8]; N]) -> [(Affine, __mmask8); N] {
     let one = Field::splat(&ONE);
-    let y = Field::from_bytes(bytes);
-    let yy = y.square();
-    let u = yy.sub(&one);
-    let v = yy.mul(&Field::splat(&D)).add(&one);
     // Solve x² = u/v. The candidate is x = u·v³·(u·v⁷)^((p − 5)/8), as in RFC 8032, section 5.1.3.
     // v is never 0, since −1/d is not a square.
-    let v3 = v.square().mul(&v);
-    let start = u.mul(&v3);
-    let x = start.mul(&pow_p58(&start.mul(&v3.mul(&v))));
+    let terms = groups.each_ref().map(|bytes| {
+        let y = Field::from_bytes(bytes);
+        let yy = y.square();
+        let (u, v) = (yy.sub(&one), yy.mul(&Field::splat(&D)).add(&one));
+        let v3 = v.square().mul(&v);
+        let uv3 = u.mul(&v3);
+        [y, u, v, uv3, uv3.mul(&v3.mul(&v))]
+    });
+    let powers = pow_p58(terms.map(|[.., uv7]| uv7));
+    core::array::from_fn(|i| {
+        let [y, u, v, uv3, _] = terms[i];
+        from_candidate(&groups[i], [uv3.mul(&powers[i]), y, u, v])
+    })
+}
+
+/// Finishes the decompression of `bytes`, given the candidate x for the root of u/v.
+#[inline]
+#[target_feature(enable = "avx512f")]
+fn from_candidate(bytes: &[[u8; 32]; 8], [x, y, u, v]: [Field; 4]) -> (Affine, __mmask8) {
     // If v·x² = u, then x is a root. If v·x² = −u, then x·√−1 is a root. If neither holds, there is
     // no root.
     let check = x.square().mul(&v);

@@ -31,14 +31,15 @@ pub(in super::super) const fn bias(width: u32) -> u64 {
 #[target_feature(enable = "avx512f")]
 pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     let mut points = Vec::with_capacity(encodings.len());
-    for group in encodings.chunks(8) {
-        let mut bytes = [NEUTRAL_ENCODING; 8];
-        bytes[..group.len()].copy_from_slice(group);
-        let (affine, valid) = decompress(&bytes);
-        if valid != 0xff {
-            return None;
+    for part in encodings.chunks(16) {
+        let mut groups = [[NEUTRAL_ENCODING; 8]; 2];
+        groups.as_flattened_mut()[..part.len()].copy_from_slice(part);
+        for ((affine, valid), group) in decompress(&groups).iter().zip(part.chunks(8)) {
+            if *valid != 0xff {
+                return None;
+            }
+            points.extend_from_slice(&affine.store()[..group.len()]);
         }
-        points.extend_from_slice(&affine.store()[..group.len()]);
     }
     Some(points)
 }

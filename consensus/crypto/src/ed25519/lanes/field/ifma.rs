@@ -100,10 +100,11 @@ fn square(x: &Field) -> Field {
 }
 
 #[target_feature(enable = "avx512f,avx512ifma")]
-pub(super) fn square_times(x: &Field, times: u32) -> Field {
-    let mut x = *x;
+pub(super) fn square_times<const N: usize>(mut fields: [Field; N], times: u32) -> [Field; N] {
     for _ in 0..times {
-        x = square(&x);
+        for x in &mut fields {
+            *x = square(x);
+        }
     }
-    x
+    fields
 }

@@ -245,7 +245,7 @@ fn bytes_about_p_and_their_powers() {
             let got = Field::from_bytes(&bytes);
             assert!(to_lanes(got.limbs()).as_flattened().iter().all(|limb| *limb <= MASK));
             assert_is("from_bytes", &got, &want);
-            assert_is("pow_p58", &pow_p58(&got), &want.map(|x| x.pow(exponent)));
+            assert_is("pow_p58", &pow_p58([got.square(), got])[1], &want.map(|x| x.pow(exponent)));
         }
     }
 }

@@ -35,7 +35,7 @@ fn points() -> Vec<EdwardsPoint> {
 
 #[target_feature(enable = "avx512f")]
 fn affine(points: &[EdwardsPoint; 8]) -> Affine {
-    let (affine, valid) = decompress(&points.map(|point| point.compress().0));
+    let [(affine, valid)] = decompress(&[points.map(|point| point.compress().0)]);
     assert_eq!(valid, 0xff);
     affine
 }
@@ -169,7 +169,7 @@ fn decompresses_as_dalek_does() {
             let mask = (0..8).fold(0, |mask, lane| mask | u8::from(want[lane].is_some()) << lane);
             // SAFETY: the processor can, as just seen.
             let (stored, valid) = unsafe {
-                let (affine, valid) = decompress(group);
+                let [_, (affine, valid)] = decompress(&[[all[0]; 8], *group]);
                 (affine.store(), valid)
             };
             assert_eq!(valid, mask);
