@@ -21,9 +21,7 @@
 
 use crate::context::{Cx, Timer};
 use crate::planted::{Bug, planted};
-use crate::ports::{
-    JoinedPayment, Known, Ledger, Numbered, PREFETCH_MAX, Reader, RequestKey, Write,
-};
+use crate::ports::{JoinedPayment, Ledger, Numbered, PREFETCH_MAX, Reader, RequestKey, Write};
 use crate::stored::{FORGOTTEN_IDS, REQUEST_GAPS, REQUEST_SPAN, REQUESTS, RequestGap, RequestSpan};
 use crate::table::{Table, capacity_after_cut};
 use smt_types::clock::MAX_DRIFT_US;
@@ -42,12 +40,6 @@ const PACE_US: u64 = 10_000;
 /// The pause between a cut and forgetting, in microseconds. Forgetting reads the index, and would
 /// have to wait until the cut's rows are made.
 const AFTER_CUT_US: u64 = 200_000;
-
-/// The fewest old ids in a batch for which one scan of the store is cheaper than a look-up of each.
-const SCAN_IDS_MIN: usize = 4;
-
-/// The number of rows that are scanned for each such id. Together they cost about half a look-up.
-const SCAN_ROWS_PER_ID: usize = 8;
 
 /// Why a replica refuses a request id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,13 +79,6 @@ pub fn missing_rows<'a>(
     })
 }
 
-/// A copy of all the store's rows in a range of keys.
-#[derive(Clone, Debug)]
-struct Scanned {
-    keys: RangeInclusive<RequestKey>,
-    rows: Table<RequestKey, PaymentId>,
-}
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Requests {
     span: RequestSpan,
@@ -114,8 +99,6 @@ pub(crate) struct Requests {
     newest_us: u64,
     /// The rows that the store still lacks, for ids that came with a fetched state.
     adopted: Vec<Write>,
-    /// The rows that were read ahead since the newest cut.
-    scanned: Option<Scanned>,
 }
 
 impl Requests {
@@ -150,7 +133,6 @@ impl Requests {
     /// Handles [`Input::Learned`](crate::Input::Learned).
     pub(crate) fn on_learned(&mut self, cx: &mut Cx<'_>, epochs: RangeInclusive<Epoch>, rows: u64) {
         self.span.count = self.span.count.saturating_add(rows);
-        self.scanned = None;
         if let Some(gap) = self.gaps.last_mut()
             && epochs.start().0 <= gap.after.0.saturating_add(1)
         {
@@ -160,49 +142,6 @@ impl Requests {
             self.span.floor_us = closed.floor_us;
         }
         self.store_span(cx);
-    }
-
-    /// Reads the rows around a batch's old ids with one scan, if those ids are from the same two
-    /// seconds. That is usual when a list of earlier orders is paid.
-    pub(crate) fn read_ahead<'a>(&mut self, cx: &Cx<'_>, batch: impl Iterator<Item = Known<'a>>) {
-        let key =
-            |known: Known<'_>| self.stored_key(cx.ledger, known.payer(), known.payment.used_id());
-        let old: Vec<_> = batch.filter_map(key).collect();
-        let (Some(&first), Some(&last)) = (old.iter().min(), old.iter().max()) else { return };
-        let second = |time_us: u64| time_us / 1_000_000;
-        let is_dense = second(last.time_us()).abs_diff(second(first.time_us())) <= 1;
-        if old.len() < SCAN_IDS_MIN || !is_dense {
-            return;
-        }
-        self.scanned.take_if(|scanned| !scanned.keys.contains(&first));
-        let from = match &self.scanned {
-            Some(scanned) if scanned.keys.contains(&last) => return,
-            Some(scanned) => *scanned.keys.end(),
-            None => first,
-        };
-        let limit = old.len().saturating_mul(SCAN_ROWS_PER_ID);
-        let rows = Vec::from_iter(REQUESTS.scan(cx.reader).from(from).limit(limit).rows());
-        // With fewer rows than the limit, the store has no later ones.
-        let mut end = if rows.len() < limit { last } else { from };
-        let scanned =
-            self.scanned.get_or_insert_with(|| Scanned { keys: first..=first, rows: Table::new() });
-        for (key, payment) in rows {
-            scanned.rows.insert(key, payment);
-            end = end.max(key);
-        }
-        scanned.keys = *scanned.keys.start()..=end;
-    }
-
-    /// Returns the key of an id if the store may have its row, and memory may not.
-    fn stored_key(
-        &self,
-        ledger: &dyn Ledger,
-        payer: Numbered,
-        id: RequestId,
-    ) -> Option<RequestKey> {
-        let bound_us = self.newest_us.max(ledger.standing(payer).newest_id_us);
-        RequestKey::new(&payer.0, id)
-            .filter(|key| key.time_us() <= bound_us && *key > self.forgotten)
     }
 
     /// Returns the payment that is known to have revoked or used an id.
@@ -217,13 +156,14 @@ impl Requests {
             let key = RequestKey::new(&payer.0, id)?;
             self.ahead.get(&key).map(|(_, payment)| payment).or(self.applied.get(&key)).copied()
         };
-        let stored = |key| match &self.scanned {
-            Some(scanned) if scanned.keys.contains(&key) => scanned.rows.get(&key).copied(),
-            _ => REQUESTS.get(reader, key),
+        let stored = || {
+            let bound_us = self.newest_us.max(ledger.standing(payer).newest_id_us);
+            let may_be_there =
+                |key: &RequestKey| key.time_us() <= bound_us && *key > self.forgotten;
+            REQUESTS.get(reader, RequestKey::new(&payer.0, id).filter(may_be_there)?)
         };
         // A revocation is dated so far ahead that it never leaves memory.
-        let known = in_memory(id.revoked()).or_else(|| in_memory(id));
-        known.or_else(|| stored(self.stored_key(ledger, payer, id)?))
+        in_memory(id.revoked()).or_else(|| in_memory(id)).or_else(stored)
     }
 
     pub(crate) fn spent(
@@ -262,7 +202,6 @@ impl Requests {
         if !self.leaving.is_empty() {
             self.applied.shrink_to(capacity_after_cut(self.applied.len()));
             take(&mut self.leaving).iter().for_each(|key| _ = self.applied.remove(key));
-            self.scanned = None;
         }
     }
 

@@ -66,11 +66,9 @@ impl RequestId {
     /// same id with the first bit of its time set. That dates it after the year 6000, so replicas
     /// never forget it and it is never too old.
     #[must_use]
-    pub fn revoked(mut self) -> RequestId {
-        if !self.is_nil() {
-            self.0[0] |= 0x80;
-        }
-        self
+    pub fn revoked(self) -> RequestId {
+        let bit = u128::from(!self.is_nil()) << 127;
+        RequestId((u128::from_be_bytes(self.0) | bit).to_be_bytes())
     }
 
     /// Returns the [lane](crate::LaneId) of a call with this id: the first 8 bytes of the id's

@@ -318,7 +318,6 @@ impl Certify {
     pub(crate) fn vote_on(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway: NodeId) {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
-        self.requests.read_ahead(cx, (0..state.count()).filter_map(|index| state.known(index)));
         let stamp = Stamp::new(header.lamport, header.dense);
         // The limit for advancing our clocks is half of that for voting, so that peers still vote
         // for what we stamp next.
@@ -383,14 +382,16 @@ impl Certify {
         accepted.reserve(state.slots.len());
         for index in 0..state.count() {
             let Some(known @ Known { slot, payment, .. }) = state.known(index) else { continue };
-            let before = runs.get(&slot.payer).copied().unwrap_or_else(|| {
+            let run = runs.get(&slot.payer).copied();
+            let before = run.unwrap_or_else(|| {
                 let live = cx.ledger.standing(known.payer()).live.unwrap_or_default();
                 (live.next_seq, live.balance)
             });
             let used = payment.used_id();
             // Never vote for a payer's second payment with one id (rule "once" in protocol.md).
             let is_spent = || {
-                [used, used.revoked()].iter().any(|id| accepted.contains_key(&(slot.payer, *id)))
+                let is_accepted = |id| accepted.contains_key(&(slot.payer, id));
+                (run.is_some() && (is_accepted(used) || is_accepted(used.revoked())))
                     || self.requests.refuses(cx, known.payer(), payment).is_some()
             };
             match self.judge_payment(cx, known, self.slots.of((state.page, index)), before) {

@@ -343,7 +343,6 @@ fn learning_does_not_lower_the_floor_below_a_forgotten_id_or_an_earlier_network(
     }
 }
 
-/// A voter reads the rows of such a batch with one scan, and keeps them for the next batch.
 #[test]
 fn a_batch_of_old_ids_from_one_second_is_refused_exactly_where_they_have_paid() {
     let mut lab = Lab::with(0, 4);
@@ -375,7 +374,7 @@ fn a_batch_of_old_ids_from_one_second_is_refused_exactly_where_they_have_paid() 
     check(&lab, 50, [[1, 2], [10, 30], [90, 7]]);
     check(&lab, 50, [[95, 5], [0, 1], [2, 32]]);
 
-    // An id that pays after the scan is found once it has left memory.
+    // An id that pays after such a batch is found once it has left memory.
     let unpaid =
         [1, 2, 3, 4].map(|payer| sign(&lab, 0, &order(&lab, payer, 97 + payer as u64), Pay));
     let batch = forge::batch(&lab, 3, 1 << 20, unpaid.into());
