@@ -28,7 +28,7 @@
 
 use super::{Item, KeyCache, PublicKey};
 use crate::CONTEXT_BATCH_CHECK;
-use ark_ff::{BigInt, Fp256, MontBackend, MontConfig, PrimeField as _};
+use ark_ff::{BigInt, PrimeField as _};
 use curve25519_dalek::constants::{ED25519_BASEPOINT_COMPRESSED, ED25519_BASEPOINT_POINT};
 use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::Scalar;
@@ -97,14 +97,8 @@ pub(super) fn challenge(r: &[u8; 32], key: &PublicKey, message: &[u8]) -> Scalar
     Scalar::from_bytes_mod_order_wide(&hash.into())
 }
 
-/// ℓ, the order of the base point.
-#[derive(MontConfig)]
-#[modulus = "7237005577332262213973186563042994240857116359379907606001950938285454250989"]
-#[generator = "2"]
-struct Order;
-
 /// A number mod ℓ. It is faster than a [`Scalar`], which is unpacked for every operation.
-type Coefficient = Fp256<MontBackend<Order, 4>>;
+type Coefficient = ark_curve25519::Fr;
 
 /// Reads a little-endian number. Returns `None` unless it is below ℓ.
 fn coefficient(bytes: &[u8; 32]) -> Option<Coefficient> {
