@@ -54,7 +54,9 @@ impl World {
     /// Returns the payment under a new id if its owner has given up the present one.
     fn renewed(&mut self, payment: &Payment) -> Option<Payment> {
         let time_us = self.id_time_us(payment.payer.address().shard(self.shape.level));
-        let is_lost = payment.request.time_us() + PATIENCE_US < time_us && self.is_too_old(payment);
+        // An id can also be ahead, if a restart has set back the time of a shard that had leapt.
+        let is_lost =
+            payment.request.time_us().abs_diff(time_us) > PATIENCE_US && self.is_too_old(payment);
         is_lost.then(|| {
             self.count("id too old");
             Payment { request: new_id(time_us, &mut self.random), ..payment.clone() }

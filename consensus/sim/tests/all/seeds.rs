@@ -288,3 +288,9 @@ fn a_payment_is_final_under_the_committee_that_its_records_name() {
 fn a_forgotten_id_frees_its_seq_with_a_seat_down() {
     passes(9_700_349, Options { small: true, ids: true, ..Options::default() });
 }
+
+/// A shard's clocks leap ahead, and a restart sets its time back. The ids of that time stay refused.
+#[test]
+fn an_owner_goes_on_with_new_ids_after_a_restart_has_set_the_time_back() {
+    passes(9_820_909, Options { small: true, restart: true, ids: true, ..Options::default() });
+}
