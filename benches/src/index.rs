@@ -133,7 +133,9 @@ pub fn run(options: &Options) -> Result<()> {
         println!("  up to {end}: {us:.1} µs, {:.0} bytes written", written as f64 / payments);
     }
     let bytes = store.table_bytes().unwrap_or(0) as f64 / count as f64;
-    println!("A payment takes {bytes:.0} bytes on disk. The median time to find:");
+    println!(
+        "Without signatures, a payment takes {bytes:.0} bytes on disk. The median time to find:"
+    );
     time("a payment", count, |payment| {
         let (digest, index, _) = stored::payment(&store, &payment.id()).context("no row")?;
         let (batch, _) = stored::BATCHES.get(&store, digest).context("no batch")?;

@@ -16,6 +16,7 @@ use smt_types::{
 };
 
 use super::schedule::to_f64;
+use crate::network::target::Held;
 
 /// Largest amount of one payment, base units.
 pub const AMOUNT_MAX: u64 = 100;
@@ -78,6 +79,8 @@ pub struct Accounts {
     addresses: Vec<Address>,
     next_seq: Vec<u64>,
     first_seq: Vec<u64>,
+    first_balance: Vec<u64>,
+    fee: u64,
     sent: Vec<u64>,
     received: Vec<u64>,
     /// Each account's next payments that are signed in advance, with the nearest last.
@@ -104,7 +107,7 @@ impl Accounts {
             .flat_map(|_| derived.iter_mut().filter_map(Iterator::next).collect::<Vec<_>>())
             .collect();
         let addresses = keys.iter().map(|key| key.public().address()).collect();
-        let zeros = vec![0; keys.len()];
+        let (zeros, first_balance) = (vec![0; keys.len()], vec![u64::MAX; keys.len()]);
         Accounts {
             network,
             shards: u32::try_from(shards).unwrap_or(1),
@@ -114,6 +117,8 @@ impl Accounts {
             addresses,
             next_seq: zeros.clone(),
             first_seq: zeros.clone(),
+            first_balance,
+            fee: 0,
             sent: zeros.clone(),
             received: zeros,
             ahead: Vec::new(),
@@ -156,13 +161,20 @@ impl Accounts {
         self.next_seq.get(index(account)).copied().unwrap_or_default()
     }
 
-    /// Sets the seq an account starts from, on a network that has seen other runs.
-    pub fn start_at(&mut self, account: u32, seq: u64) {
-        for list in [&mut self.next_seq, &mut self.first_seq] {
-            if let Some(next) = list.get_mut(index(account)) {
-                *next = seq;
-            }
-        }
+    /// Sets the seq and the balance with which each account starts, and the fee of a payment.
+    pub fn start_with(&mut self, held: &[Held], fee: u64) {
+        self.first_seq = held.iter().map(|held| held.seq).collect();
+        self.first_balance = held.iter().map(|held| held.balance).collect();
+        (self.next_seq, self.fee) = (self.first_seq.clone(), fee);
+    }
+
+    /// Whether an account has the money for its next payment.
+    pub fn can_pay(&self, account: u32) -> bool {
+        let get = |list: &[u64]| list.get(index(account)).copied().unwrap_or_default();
+        let fees = self.fee.saturating_mul(self.paid(account).saturating_add(1));
+        let amount = self.planned(account, self.next_seq(account)).amount;
+        let spent = get(&self.sent).saturating_add(amount).saturating_add(fees);
+        spent <= get(&self.first_balance).saturating_add(get(&self.received))
     }
 
     /// What payment `seq` of an account is.
@@ -436,7 +448,9 @@ pub(crate) mod tests {
             (0..5).map(|account| accounts.expected(account).1).collect::<Vec<_>>(),
             [2, 2, 0, 0, 1]
         );
-        accounts.start_at(2, 9);
+        let mut held = vec![Held::default(); accounts.addresses().len()];
+        held[2].seq = 9;
+        accounts.start_with(&held, 0);
         assert_eq!((accounts.next_seq(2), accounts.paid(2)), (9, 0));
     }
 }

@@ -112,14 +112,16 @@ pub fn fund(
         (_, 1) => format!("pays {total} base units"),
         (_, parts) => format!("pays up to {total} base units, once for all {parts} generators"),
     };
-    let per_shard =
-        options.budget().saturating_add(u64::from(options.accounts()).saturating_mul(2));
+    // A closed loop can go on until the margin is spent too.
+    let most = payments.saturating_mul(options.accounts().into());
+    let planned = if options.closed.is_some() { most } else { options.budget() };
+    let per_shard = planned.saturating_add(u64::from(options.accounts()).saturating_mul(2));
     let fees = count(per_shard.saturating_mul(target.shards().into()).saturating_mul(fee));
     let (address, short, all) =
         (key.public().address().to_bech32(target.hrp()), top_ups.len(), accounts.len());
     progress.say(&format!(
         "{short} of {all} accounts need money. The key {address} {pays}.\nThe whole run spends \
-         about {fees} on fees: {fee} for each payment, top-up and refund. `smt-bench refund` \
+         up to about {fees} on fees: {fee} for each payment, top-up and refund. `smt-bench refund` \
          returns the rest."
     ));
     ensure!(

@@ -247,8 +247,15 @@ impl LoadLedger {
             else {
                 break;
             };
-            open.waiting.pop_front();
             open.free.pop_front();
+            // A gateway would hold an unfunded payment for as long as we wait before sending it
+            // again, so we would never see the refusal.
+            if !self.accounts.can_pay(account) {
+                let kind = ErrorKind::InsufficientFunds.word().to_owned();
+                add_one(self.counts.refusals.entry(kind).or_default());
+                continue;
+            }
+            open.waiting.pop_front();
             let Some((payment, signed_now)) = self.accounts.next_payment(account) else { continue };
             let id = payment.payment.id();
             let planned = self.accounts.planned(account, self.accounts.next_seq(account));

@@ -118,7 +118,7 @@ pub fn run(options: &Options) -> Result<Outcome> {
          funds them, with --from or --key-file",
         options.accounts()
     );
-    (0..).zip(&initial).for_each(|(account, held)| accounts.start_at(account, held.seq));
+    accounts.start_with(&initial, target.genesis.limits.fee().0);
 
     let (events, received) = mpsc::channel();
     let (gateways, readers) = roles(&target, &rules);

@@ -42,7 +42,8 @@ pub fn find(run: &Outcome) -> Limit {
         );
         return limit(Cause::RateLimit, &text);
     }
-    if refusals("insufficient_funds").is_some() {
+    // An account that ran dry in the warm-up is missing afterwards too.
+    if run.counts.refusals.contains_key("insufficient_funds") {
         return limit(
             Cause::Money,
             "money: accounts ran dry. Fund them for more payments with --budget.",
@@ -151,7 +152,9 @@ mod tests {
             cores: 0.93,
         });
         assert!(find(&run).text.contains("`core` of replica 0-2 used 93.0 %"));
-        run.counts.refusals.insert("rate_limited".into(), 7);
+        run.counts.refusals.insert("insufficient_funds".into(), 1);
+        assert_eq!(find(&run).cause, Cause::Money);
+        run.counts.refusals = [("rate_limited".into(), 7)].into();
         assert_eq!(find(&run).cause, Cause::Thread, "nothing was refused in the window");
         run.seconds[20].refused = 7;
         let Limit { cause, text } = find(&run);

@@ -1,10 +1,11 @@
 #![allow(clippy::arithmetic_side_effects, reason = "tests")]
 
-use super::super::accounts::Plan;
 use super::super::accounts::tests::{PLAN, accounts};
+use super::super::accounts::{AMOUNT_MAX, Plan};
 use super::super::schedule::SECOND;
 use super::super::wire::Refused;
 use super::*;
+use crate::network::target::Held;
 
 const FULL: Option<Refused> = Some(Refused { kind: "overloaded", retryable: true });
 const BAD: Option<Refused> = Some(Refused { kind: "seq_used", retryable: false });
@@ -397,4 +398,18 @@ fn places_are_used_again_and_memory_follows_what_is_in_flight() {
     assert_eq!(bench.ledger.pending.len(), 1);
     assert_eq!(bench.adds_up().r#final, 1_000);
     assert!(std::mem::size_of::<Pending>() <= 64);
+}
+
+#[test]
+fn an_account_that_has_run_dry_is_counted_and_pays_no_more() {
+    let mut bench = Bench::new(3);
+    let mut held = [Held { balance: 1_000 + AMOUNT_MAX, ..Held::default() }; 3];
+    held[0].balance = 1_000;
+    bench.ledger.accounts_mut().start_with(&held, 1_000);
+    (0..3).for_each(|_| bench.arrive(0));
+    let sent = bench.send(0);
+    assert_eq!(sent.len(), 2);
+    sent.iter().for_each(|sent| bench.tell(1, Stage::Final, sent, 1));
+    assert!(bench.send(2).is_empty() && !bench.ledger.has_outgoing(0));
+    assert_eq!(bench.ledger.counts().refusals, [("insufficient_funds".to_owned(), 3)].into());
 }
