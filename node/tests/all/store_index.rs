@@ -238,6 +238,42 @@ fn a_store_whose_index_has_lost_tables_is_refused() {
     }
 }
 
+fn flush_after(dir: &Path, epochs: RangeInclusive<u64>) {
+    let store = open(dir).unwrap();
+    run(&store, epochs);
+    store.flush_index_if_due(ALL).unwrap();
+}
+
+fn replace_index(dir: &Path, by: &Path) {
+    fs::remove_dir_all(dir.join("store/index")).unwrap();
+    copy(&by.join("store/index"), &dir.join("store/index"));
+}
+
+#[test]
+fn the_index_of_an_interrupted_flush_does_not_pass_for_that_of_the_next() {
+    let [first, parent] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let (first, crashed) = (first.path(), &parent.path().join("node"));
+    flush_after(first, 1..=3);
+    copy(first, crashed);
+    run(&open(crashed).unwrap(), 4..=5);
+    // The second flush has reached the index, but not the main database.
+    flush_after(first, 4..=5);
+    replace_index(crashed, first);
+    flush_after(crashed, 6..=7);
+    check(&open(crashed).unwrap(), 1..8, 1..8);
+    replace_index(crashed, first);
+    assert!(matches!(open(crashed), Err(StoreError::Corrupt { .. })));
+}
+
+#[test]
+fn the_index_of_another_store_is_refused() {
+    let [own, other] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    flush_after(own.path(), 1..=5);
+    flush_after(other.path(), 1..=3);
+    replace_index(own.path(), other.path());
+    assert!(matches!(open(own.path()), Err(StoreError::Corrupt { .. })));
+}
+
 #[test]
 fn a_damaged_vote_is_noticed_after_an_ingestion() {
     let dir = tempfile::tempdir().unwrap();
@@ -290,7 +326,7 @@ fn the_index_survives_a_kill_and_a_power_loss_at_every_sync() {
             disk.lose_power();
         }
         let store = open(&dir).unwrap_or_else(|error| panic!("sync {sync}: {error}"));
-        flushed_twice += u32::from(stored::INDEX_STAMP.get(&store, ()) == Some(2));
+        flushed_twice += u32::from(stored::INDEXED.has(&store, Epoch(6)));
         let end = stored::CUT_BATCHES.scan(&store).keys().count() as u64 + 1;
         let oldest = stored::PAYMENTS.scan(&store).values().map(|row| row.0.0).min().unwrap_or(1);
         assert!(oldest <= stored::pruned(&store).0.max(1), "sync {sync}");

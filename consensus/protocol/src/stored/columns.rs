@@ -90,7 +90,7 @@ crate::declare_rows! {
     pub UNINDEXED in Unindexed: Epoch => Manifest;
     /// The cuts whose index rows are durable.
     pub INDEXED in Indexed: Epoch => Manifest;
-    /// How often the driver has made index rows durable. It shows whether any have been lost.
+    /// A random number of the last time that index rows became durable. It shows if any are lost.
     pub INDEX_STAMP in IndexStamp: () => u64;
     /// The batches of a cut, by short numbers with which other rows can name them.
     pub CUT_BATCHES in CutBatch: (Epoch, u16) => Digest;

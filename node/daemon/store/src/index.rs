@@ -10,8 +10,9 @@
 //!
 //! **Crashes.** A flush syncs the cuts, ingests their rows, and only then marks them as indexed.
 //! Opening the store makes the rows of all other cuts again, and a row that is there twice is read
-//! once. Each flush also raises a *stamp* in both databases. If the index has the lower one, it has
-//! lost request ids, and the store refuses to open.
+//! once. Each flush also draws a random *stamp* for both databases. The index keeps the main
+//! database's previous stamp beside it, because a crash can come between the two writes. If the
+//! index lacks the main database's stamp, it may lack request ids, and the store refuses to open.
 
 mod tables;
 
@@ -25,6 +26,7 @@ use smt_consensus::index::CutRows;
 use smt_consensus::stored::{self, INDEX_STAMP, INDEXED, Key as _, UNINDEXED};
 use smt_types::Epoch;
 use std::cell::OnceCell;
+use std::hash::{BuildHasher as _, RandomState};
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -123,11 +125,12 @@ impl Store {
         cuts.truncate(manifests.len());
         let Some(first) = cuts.first().map(|cut| cut.epoch) else { return self.check_reads() };
         self.commit(WriteSet::new(), Durability::Synced)?;
-        let stamp = INDEX_STAMP.get(self, ()).unwrap_or(0).saturating_add(1);
+        let previous = INDEX_STAMP.get(self, ()).unwrap_or(0);
+        let stamp = RandomState::new().hash_one(previous);
         let tables = self.tables_to_write()?;
         let added = tables
             .end_span_if_due(first, stored::pruned(self), SPAN_BYTES)
-            .and_then(|()| tables.add(&cuts, stamp));
+            .and_then(|()| tables.add(&cuts, [previous, stamp]));
         let bytes =
             added.map_err(|source| self.writer.fail(&self.dir, "write the index", source))?;
         self.writer.count_written(bytes);
@@ -163,11 +166,11 @@ impl Store {
             let damaged = |source| StoreError::reading(&self.dir, "open the index", source);
             // Look before opening it for writing, which deletes the files that it does not list.
             let tables = Tables::open(&dir, &self.index.context, false).map_err(damaged)?;
-            if tables.stamp().map_err(damaged)? < expected {
+            if !tables.has_stamp(expected).map_err(damaged)? {
                 return Err(StoreError::Corrupt {
                     dir: self.dir.clone(),
                     operation: "open the index".to_owned(),
-                    detail: format!("{}: its newest tables are missing", dir.display()),
+                    detail: format!("{} lacks tables, or is another store's", dir.display()),
                 });
             }
             let reopen = || Tables::open(&dir, &self.index.context, true).map_err(damaged);

@@ -22,7 +22,7 @@ use std::sync::{Arc, Mutex};
 
 type Db = DBWithThreadMode<MultiThreaded>;
 
-/// The key of the stamp, which is the last row of each table of ids. It also makes those tables
+/// The key of the stamps, which are the last row of each table of ids. It also makes those tables
 /// overlap, so that RocksDB merges the many small ones of a quiet shard.
 const STAMP: [u8; 1] = [u8::MAX];
 
@@ -88,9 +88,9 @@ impl Tables {
         families.iter().flatten().map(|family| self.bytes_of(family)).sum()
     }
 
-    pub(super) fn stamp(&self) -> Result<u64, Error> {
-        let stamp = self.db.get(STAMP)?;
-        Ok(stamp.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_le_bytes))
+    pub(super) fn has_stamp(&self, stamp: u64) -> Result<bool, Error> {
+        let stamps = self.db.get(STAMP)?.unwrap_or_default();
+        Ok(stamps.as_chunks().0.contains(&stamp.to_le_bytes()))
     }
 
     /// Starts a span with the epoch `first`, if the newest span has `bytes_max` or begins before
@@ -114,16 +114,16 @@ impl Tables {
         self.span(first).map_or(Ok(()), |family| self.db.set_options_cf(&family, &OPEN_OPTIONS))
     }
 
-    /// Makes the rows of `cuts` durable, and then `stamp`. Returns the bytes of the new tables.
-    pub(super) fn add(&self, cuts: &[Arc<CutRows>], stamp: u64) -> Result<u64, Error> {
+    /// Makes the rows of `cuts` durable, and then `stamps`. Returns the bytes of the new tables.
+    pub(super) fn add(&self, cuts: &[Arc<CutRows>], stamps: [u64; 2]) -> Result<u64, Error> {
         let rows = |lower: &[u8], upper: &[u8]| {
             let each = cuts.iter().rev().map(|cut| cut.rows.range(lower, upper).map(with_head));
             merge(each.collect(), Order::Ascending).map(|((_, key), value)| (key, value))
         };
-        let (ids, stamp) = ([Column::Request as u8], stamp.to_le_bytes());
+        let (ids, stamps) = ([Column::Request as u8], stamps.map(u64::to_le_bytes));
         let others = self.ingest(Column::Payment, rows(&[], &ids))?;
-        let ids =
-            self.ingest(Column::Request, rows(&ids, &STAMP).chain([(&STAMP[..], &stamp[..])]))?;
+        let last = (&STAMP[..], stamps.as_flattened());
+        let ids = self.ingest(Column::Request, rows(&ids, &STAMP).chain([last]))?;
         Ok(others.saturating_add(ids))
     }
 
