@@ -168,13 +168,18 @@ impl Accounts {
         (self.next_seq, self.fee) = (self.first_seq.clone(), fee);
     }
 
+    /// What an account must hold once all final payments of this run are credited.
+    pub fn balance(&self, account: u32) -> i128 {
+        let first = self.first_balance.get(index(account)).copied().unwrap_or_default();
+        let (change, _) = self.expected(account);
+        let fees = i128::from(self.paid(account)).saturating_mul(self.fee.into());
+        i128::from(first).saturating_add(change).saturating_sub(fees)
+    }
+
     /// Whether an account has the money for its next payment.
     pub fn can_pay(&self, account: u32) -> bool {
-        let get = |list: &[u64]| list.get(index(account)).copied().unwrap_or_default();
-        let fees = self.fee.saturating_mul(self.paid(account).saturating_add(1));
         let amount = self.planned(account, self.next_seq(account)).amount;
-        let spent = get(&self.sent).saturating_add(amount).saturating_add(fees);
-        spent <= get(&self.first_balance).saturating_add(get(&self.received))
+        self.balance(account) >= amount.saturating_add(self.fee).into()
     }
 
     /// What payment `seq` of an account is.

@@ -21,8 +21,8 @@ const ACCOUNTS_MAX: u32 = 200;
 /// Longest wait for credits after the last payment, and for a replica that is behind.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Makes all checks. `initial` is what the accounts held before the run.
-pub fn all(target: &Target, ledger: &LoadLedger, initial: &[Held]) -> Checks {
+/// Makes all checks.
+pub fn all(target: &Target, ledger: &LoadLedger) -> Checks {
     Checks {
         accounting: accounting(&ledger.counts(), true),
         conservation: verdict(conservation(target)),
@@ -34,7 +34,7 @@ pub fn all(target: &Target, ledger: &LoadLedger, initial: &[Held]) -> Checks {
             _ => verdict(equal_roots(target)),
         },
         receipts_checked: receipts(target, ledger),
-        balances: balances(target, ledger, initial),
+        balances: balances(target, ledger),
     }
 }
 
@@ -160,7 +160,7 @@ fn receipts(target: &Target, ledger: &LoadLedger) -> Check {
 
 /// Balances and seqs of a sample, against our own ledger. Waits for money that is on its way to be
 /// credited.
-fn balances(target: &Target, ledger: &LoadLedger, initial: &[Held]) -> Check {
+fn balances(target: &Target, ledger: &LoadLedger) -> Check {
     let accounts = ledger.accounts();
     let uncertain = ledger.uncertain();
     if uncertain > 0 {
@@ -170,15 +170,12 @@ fn balances(target: &Target, ledger: &LoadLedger, initial: &[Held]) -> Check {
     }
     let stride = accounts.len().div_ceil(ACCOUNTS_MAX).max(1);
     let stride = usize::try_from(stride).unwrap_or(1);
-    let sample: Vec<(u32, &Held)> = (0..accounts.len()).zip(initial).step_by(stride).collect();
+    let sample: Vec<u32> = (0..accounts.len()).step_by(stride).collect();
     let compare = || {
         let mut paid = 0_u64;
-        for (account, before) in &sample {
+        for account in &sample {
             let Held { balance, seq, .. } = target.account(&accounts.address(*account))?;
-            let (change, want_seq) = accounts.expected(*account);
-            let fees = i128::from(accounts.paid(*account))
-                .saturating_mul(target.genesis.limits.fee().0.into());
-            let want = i128::from(before.balance).saturating_add(change).saturating_sub(fees);
+            let (want, want_seq) = (accounts.balance(*account), accounts.next_seq(*account));
             ensure!(
                 (i128::from(balance), seq) == (want, want_seq),
                 "account {account} has balance {balance} and next seq {seq}, our ledger says \

@@ -112,7 +112,8 @@ pub fn fund(
         (_, 1) => format!("pays {total} base units"),
         (_, parts) => format!("pays up to {total} base units, once for all {parts} generators"),
     };
-    // A closed loop can go on until the margin is spent too.
+    // The accounts get a quarter more than the budget. A closed loop has no fixed rate, so it may
+    // spend all of that.
     let most = payments.saturating_mul(options.accounts().into());
     let planned = if options.closed.is_some() { most } else { options.budget() };
     let per_shard = planned.saturating_add(u64::from(options.accounts()).saturating_mul(2));

@@ -146,7 +146,7 @@ pub fn run(options: &Options) -> Result<Outcome> {
     report.stopped = stopped;
     let checks = if report.stopped.is_none() {
         progress.begin("checking money, roots, receipts and balances");
-        checks::all(&target, &ledger, &initial)
+        checks::all(&target, &ledger)
     } else {
         crate::result::Checks {
             accounting: checks::accounting(&ledger.counts(), false),

@@ -42,7 +42,7 @@ pub fn find(run: &Outcome) -> Limit {
         );
         return limit(Cause::RateLimit, &text);
     }
-    // An account that ran dry in the warm-up is missing afterwards too.
+    // This counts even in the warm-up, because an account without money is never used again.
     if run.counts.refusals.contains_key("insufficient_funds") {
         return limit(
             Cause::Money,
