@@ -90,7 +90,8 @@ crate::declare_rows! {
     pub UNINDEXED in Unindexed: Epoch => Manifest;
     /// The cuts whose index rows are durable.
     pub INDEXED in Indexed: Epoch => Manifest;
-    /// A random number of the last time that index rows became durable. It shows if any are lost.
+    /// A random number that the driver also writes to the index when it flushes that. An index
+    /// without this number is incomplete, or belongs to another store.
     pub INDEX_STAMP in IndexStamp: () => u64;
     /// The batches of a cut, by short numbers with which other rows can name them.
     pub CUT_BATCHES in CutBatch: (Epoch, u16) => Digest;

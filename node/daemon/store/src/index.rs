@@ -10,9 +10,12 @@
 //!
 //! **Crashes.** A flush syncs the cuts, ingests their rows, and only then marks them as indexed.
 //! Opening the store makes the rows of all other cuts again, and a row that is there twice is read
-//! once. Each flush also draws a random *stamp* for both databases. The index keeps the main
-//! database's previous stamp beside it, because a crash can come between the two writes. If the
-//! index lacks the main database's stamp, it may lack request ids, and the store refuses to open.
+//! once.
+//!
+//! **Stamps.** Each flush draws a random number, its *stamp*, and writes it first to the index and
+//! then to the main database. A crash can come in between, so the index also keeps the stamp that
+//! the main database had before. If the main database's stamp is neither of the two, the index may
+//! lack request ids, and the store refuses to open.
 
 mod tables;
 

@@ -22,8 +22,8 @@ use std::sync::{Arc, Mutex};
 
 type Db = DBWithThreadMode<MultiThreaded>;
 
-/// The key of the stamps, which are the last row of each table of ids. It also makes those tables
-/// overlap, so that RocksDB merges the many small ones of a quiet shard.
+/// The key of the row with the [stamps](super), which comes last in each table of ids. So all those
+/// tables overlap, which makes RocksDB merge the many small ones of a quiet shard.
 const STAMP: [u8; 1] = [u8::MAX];
 
 #[derive(Debug)]
@@ -114,7 +114,8 @@ impl Tables {
         self.span(first).map_or(Ok(()), |family| self.db.set_options_cf(&family, &OPEN_OPTIONS))
     }
 
-    /// Makes the rows of `cuts` durable, and then `stamps`. Returns the bytes of the new tables.
+    /// Makes the rows of `cuts` durable, and then the previous and the new [stamp](super). Returns
+    /// the bytes of the new tables.
     pub(super) fn add(&self, cuts: &[Arc<CutRows>], stamps: [u64; 2]) -> Result<u64, Error> {
         let rows = |lower: &[u8], upper: &[u8]| {
             let each = cuts.iter().rev().map(|cut| cut.rows.range(lower, upper).map(with_head));
