@@ -9,7 +9,7 @@
 //! change, and the rest of the ledger stays at the previous cut.
 
 use crate::account::leaf_of;
-use crate::history::Transactions;
+use crate::history::{self, Transaction, Transactions};
 use crate::objects::{Objects, Settlement};
 use crate::plan::Plan;
 use smt_trie::Trie;
@@ -25,7 +25,7 @@ pub(crate) struct Execution {
     pub(crate) plan: Plan,
     pub(crate) objects: Settlement,
     pub(crate) rules: Option<Rules>,
-    credits: Vec<Credit>,
+    leaves: Vec<Transaction>,
     /// The epoch's transaction trie, with the slices that have been entered so far.
     pub(crate) transactions: Transactions,
     /// The maximum number of accounts, of transactions and of object rows in one slice.
@@ -44,9 +44,11 @@ impl Execution {
         supply: Amount,
         slice: usize,
     ) -> Execution {
-        let records = objects.operations.len().saturating_add(credits.len());
+        let credits = credits.into_iter().map(|credit| Record::Credit(credit).key());
+        let records = objects.operations.iter().copied().chain(credits);
+        let leaves = history::leaves(&plan.entries, records);
         let transactions = Transactions::none(epoch);
-        let all = plan.accounts.len().max(plan.entries.len()).max(records).max(1);
+        let all = plan.accounts.len().max(leaves.len()).max(1);
         // A payee's new balance may be entered in an earlier slice than its payer's, so the sum of
         // balances in the trie can rise temporarily. It never exceeds the old supply plus the new
         // supply. If even that bound would overflow, enter everything in one slice.
@@ -57,7 +59,7 @@ impl Execution {
             plan,
             objects,
             rules: None,
-            credits,
+            leaves,
             transactions,
             slice,
             starts: (0..all).step_by(slice),
@@ -81,19 +83,10 @@ impl Execution {
             })
             .collect();
         trie.update(&leaves).expect("the plan has checked keys and sums");
-        let entries = self.plan.entries.iter().skip(start).take(self.slice);
-        self.transactions.add(entries).expect("the plan has each slot once");
+        let transactions = self.leaves.get(start..).and_then(|rest| rest.chunks(self.slice).next());
+        let added = self.transactions.add(transactions.unwrap_or_default());
+        added.expect("the plan has each slot once, and no cut has 2^32 records");
         objects.enter(&mut self.objects, self.slice);
-        let operations = self.objects.operations.iter().skip(start).take(self.slice);
-        let credits = self
-            .credits
-            .iter()
-            .skip(start)
-            .take(self.slice)
-            .map(|credit| Record::Credit(credit.clone()).key());
-        self.transactions
-            .add_records(operations.copied().chain(credits))
-            .expect("no cut has 2^32 records");
         start == 0 && self.starts.len() == 0 && self.objects.is_entered()
     }
 }

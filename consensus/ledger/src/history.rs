@@ -67,6 +67,19 @@ impl TransactionsRoot {
     }
 }
 
+/// The key of a leaf of [`Transactions`], with a slot's outcome, or with `None` for a record.
+pub(crate) type Transaction = (Key, Option<Fate>);
+
+/// Returns the leaves of slots and of records, in the order of their keys. If they are added a few
+/// at a time, each node of the trie is then still hashed only about once.
+pub(crate) fn leaves(entries: &[Entry], records: impl Iterator<Item = Key>) -> Vec<Transaction> {
+    let slots = Vec::from_iter(entries.iter().map(|entry| entry.slot));
+    let fates = slot_keys(&slots).zip(entries.iter().map(|entry| Some(entry.fate)));
+    let mut leaves = Vec::from_iter(fates.chain(records.map(|key| (key, None))));
+    leaves.sort_unstable_by_key(|(key, _)| Digest(*key));
+    leaves
+}
+
 /// The transactions of one epoch, as the trie that the history commits to.
 #[derive(Clone, Debug)]
 pub struct Transactions {
@@ -81,7 +94,7 @@ impl Transactions {
     #[must_use]
     pub fn new(epoch: Epoch, entries: &[Entry]) -> Option<Transactions> {
         let mut transactions = Transactions::none(epoch);
-        transactions.add(entries)?;
+        transactions.add(&leaves(entries, std::iter::empty()))?;
         Some(transactions)
     }
 
@@ -90,12 +103,20 @@ impl Transactions {
         Transactions { epoch, count: 0, trie: Trie::with_settings(Settings::small(0)) }
     }
 
-    pub(crate) fn add<'a>(&mut self, entries: impl IntoIterator<Item = &'a Entry>) -> Option<()> {
-        let leaf =
-            |entry: &Entry| (entry.slot, Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }));
-        let (slots, leaves): (Vec<_>, Vec<_>) = entries.into_iter().map(leaf).unzip();
-        let leaves = Vec::from_iter(slot_keys(&slots).zip(leaves));
-        self.add_leaves(&leaves, leaves.len())
+    /// Adds some of the sorted [`leaves`].
+    pub(crate) fn add(&mut self, leaves: &[Transaction]) -> Option<()> {
+        // A faulty shard can send the same credit twice, which gives two equal keys. We notice that
+        // only if both copies come in the same call. All replicas must get the same count however
+        // they split the work, so count before removing duplicates.
+        self.count = self.count.checked_add(u32::try_from(leaves.len()).ok()?)?;
+        let leaf = |same: &[Transaction]| {
+            let (key, fate) = same.first()?;
+            // The key already commits to a record, so its value is only a constant marker.
+            let value = fate.map_or_else(|| RECORD_LEAF.to_vec(), |fate| fate.to_bytes());
+            Some((*key, Some(Leaf { value, sum: 0 })))
+        };
+        let distinct = leaves.chunk_by(|one, next| one.1.is_none() && one == next);
+        self.trie.update(&Vec::from_iter(distinct.filter_map(leaf))).ok().map(drop)
     }
 
     /// Returns the epoch.
@@ -106,27 +127,7 @@ impl Transactions {
 
     /// Adds the records with these keys. Returns `None` if the count would exceed 2^32 − 1.
     pub fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
-        // The key already commits to the record, so the leaf's value is only a constant marker.
-        let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF, sum: 0 }));
-        let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();
-        // A faulty shard can send the same credit twice, which gives two equal keys. A cut's
-        // records are added over several calls, and we notice the duplicate only if both copies
-        // come in the same call. All replicas must get the same count however they split the work,
-        // so count before removing duplicates.
-        let count = leaves.len();
-        leaves.sort_unstable_by_key(|(key, _)| *key);
-        leaves.dedup_by_key(|(key, _)| *key);
-        self.add_leaves(&leaves, count)
-    }
-
-    fn add_leaves<V: AsRef<[u8]> + Sync>(
-        &mut self,
-        leaves: &[(Key, Option<Leaf<V>>)],
-        count: usize,
-    ) -> Option<()> {
-        self.trie.update(leaves).ok()?;
-        self.count = self.count.checked_add(u32::try_from(count).ok()?)?;
-        Some(())
+        self.add(&leaves(&[], keys.into_iter()))
     }
 
     /// Returns the trie's root hash and the number of transactions.
