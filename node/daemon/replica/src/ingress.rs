@@ -24,6 +24,10 @@ use tracing::{debug, warn};
 /// thread, so that the tokio worker can keep serving sockets.
 const BLOCKING_COST_MIN: usize = 96;
 
+/// From this many signature checks on, hashing a batch twice costs more than verifying a
+/// certificate by itself.
+const PAIRED_COST_MAX: usize = 256;
+
 /// The minimum cost that is assumed for verifying a message, in signature checks.
 const MESSAGE_COST_MIN: usize = 8;
 
@@ -281,10 +285,11 @@ async fn verify(
         // the results for the per-message checks below. The price is that each message is hashed
         // twice, so it pays off in only two cases:
         // - Several messages have clients' signatures.
-        // - One message has clients' signatures, and another is a certificate. In a triad, a final
-        //   batch arrives as such a pair, with four signatures to verify together.
+        // - One message has a few clients' signatures, and another is a certificate. In a triad, a
+        //   final batch arrives as such a pair, with four signatures to verify together.
         if client_signed > 1
             || (client_signed == 1
+                && count < PAIRED_COST_MAX
                 && ours.clone().any(|message| matches!(message, Message::Certificate(_))))
         {
             gate.check_ahead(ours);
