@@ -188,6 +188,9 @@ impl Certify {
         cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
         let payments = BatchPayments::of(&batch.payments);
         self.make_live(cx, batch, payments, digest);
+        if let Some(passed) = self.batches.get(&digest).map(|state| state.passed.clone()) {
+            self.find_in_cuts(cx, digest, &passed);
+        }
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);
         } else if let Some(state) = self.batches.get_mut(&digest) {

@@ -110,8 +110,28 @@ impl Certify {
             return;
         }
         cx.write(stored::CERTIFICATES.put(digest, &state.votes));
+        let late = fresh.both(&state.passed).without(&state.applied_here);
         self.dirty.insert(digest);
+        self.find_in_cuts(cx, digest, &late);
         self.on_certified(cx, digest, &fresh);
+    }
+
+    /// Marks those of a live batch's payments `bits` as applied that an executed cut has.
+    ///
+    /// Each may cost a search of the whole index. So a new batch has to be certified first, or a
+    /// Byzantine gateway could stall this replica with payments for passed slots.
+    pub(super) fn find_in_cuts(&mut self, cx: &Cx<'_>, digest: Digest, bits: &Bitmap) {
+        for index in bits.iter() {
+            let Some(state) = self.batches.get_mut(&digest) else { return };
+            let Some((_, id, slot)) = state.item(index) else { continue };
+            let Some((batch, _, epoch)) = stored::payment(cx.reader, &id) else { continue };
+            if batch == digest {
+                state.decided.set(index);
+                state.decided_at = state.decided_at.max(epoch);
+            }
+            self.slots.of_mut((state.page, index)).credited = true;
+            self.mark_applied(&slot, id);
+        }
     }
 
     /// Marks the slots of the newly certified payments `fresh`, and queues their payers for

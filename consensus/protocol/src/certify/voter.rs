@@ -245,7 +245,7 @@ impl Certify {
     /// Makes a batch live, without voting on it or storing it.
     ///
     /// The slots may have a history already. So this also reloads their stored locks, marks the
-    /// payments that are applied or in a cut, and detects contested slots.
+    /// payments that other live batches have applied, and detects contested slots.
     pub(crate) fn make_live(
         &mut self,
         cx: &mut Cx<'_>,
@@ -263,10 +263,7 @@ impl Certify {
         let mut contested = Vec::new();
         for index in 0..state.count() {
             let Some((_, id, slot)) = state.item(index) else { continue };
-            // A payment applied through another batch, or in a cut, counts as applied in this one
-            // too.
             let passed = state.is_passed(cx.ledger, index);
-            let joined = if passed { stored::payment(cx.reader, &id) } else { None };
             if passed {
                 state.passed.set(index);
             }
@@ -279,14 +276,8 @@ impl Certify {
             {
                 contested.push(slot);
             }
-            if let Some((_, _, epoch)) = joined.filter(|(batch, _, _)| *batch == digest) {
-                state.decided.set(index);
-                state.decided_at = state.decided_at.max(epoch);
-            }
-            if entry.applied.is_none() && joined.is_some() {
-                (entry.applied, entry.credited) = (Some(id), true);
-            }
-            entry.void |= passed && joined.is_none() && stored::VOIDS.get(cx.reader, id).is_some();
+            entry.void |= passed && stored::VOIDS.get(cx.reader, id).is_some();
+            // A payment applied through another batch counts as applied in this one too.
             if entry.applied == Some(id) {
                 state.applied_here.set(index);
             }

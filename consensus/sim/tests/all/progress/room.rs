@@ -176,6 +176,42 @@ fn copies_of_a_payment_are_pruned_without_costing_a_vote() {
 }
 
 #[test]
+fn a_batch_of_passed_slots_costs_no_search_of_the_index() {
+    let mut lab = with_liar();
+    let (paid, rival) = (payment(&lab, 0, 0, 1), payment(&lab, 0, 0, 2));
+    lab.submit(0, &paid);
+    lab.live(4 * SECOND, |_| true);
+    for (number, old) in (0..).zip([paid, rival]) {
+        // The simulator panics if a replica reads this row.
+        let row = stored::PAYMENTS.delete(old.payment.id());
+        lab.places[0].store.write(&[Write { value: Some(Vec::new()), ..row }]);
+        let batch = forge::batch(&lab, LIAR, number, vec![old]);
+        let votes = votes_on(&mut lab, &batch, &[0]);
+        assert!(matches!(&votes[..], [vote] if vote.bits.is_empty()));
+    }
+}
+
+#[test]
+fn a_copy_that_is_certified_after_its_cut_gets_an_applied_record() {
+    let mut lab = with_liar();
+    let paid = payment(&lab, 0, 0, 1);
+    let copy = forge::batch(&lab, LIAR, 0, vec![paid.clone()]);
+    let votes = votes_on(&mut lab, &copy, &[1, 2]);
+    lab.submit(0, &paid);
+    lab.live(4 * SECOND, |_| true);
+
+    votes_on(&mut lab, &copy, &[0]);
+    let record = |lab: &Lab| {
+        stored::APPLIED.get(&lab.places[0].store, (copy.header.digest(), ReplicaIndex(0)))
+    };
+    assert_eq!(record(&lab), None);
+    let votes = [votes, vec![forge::vote(LIAR, &copy, |_| true)]].concat();
+    lab.hand(LIAR, 0, Message::Certificate(Box::new(forge::certificate(&votes))));
+    assert!(record(&lab).is_some_and(|record| record.bits.is_full()));
+    assert_eq!(lab.balance(0, &lab.owner(0, 0).address), 399);
+}
+
+#[test]
 fn a_flood_of_requests_uses_up_only_its_sender_s_answers() {
     let mut lab = with_liar();
     let batch = padded(&lab, 0, payment(&lab, 0, 0, 1));
