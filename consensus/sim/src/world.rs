@@ -392,9 +392,9 @@ impl World {
         let mut running = Random::new(seed.rotate_left(16) ^ 0xe8ec);
         faults.job_max = running.pick(&[200, 200, 5_000, 50_000]);
         (faults.prices, faults.resizes) = (seed % 4 == 1, seed % 18 == 9);
-        if faults.prices && faults.link_max > 40_000 {
-            // The priced callers add more than one entry in such a round trip. So a late replica
-            // could never overtake the log if each answer had a single entry.
+        if (faults.prices || faults.fetches_slowly()) && faults.link_max > 40_000 {
+            // Priced or frequent callers add more than one entry in such a round trip. So a late
+            // replica could never overtake the log if each answer had a single entry.
             faults.answer_bytes = faults.answer_bytes.max(2_000);
         }
         let restart = restart.then(|| restart_plan::Plan::draw(seed, &mut faults));
