@@ -459,14 +459,10 @@ fn after_a_fork_the_operators_choose_a_side_and_settle_the_difference() {
             .unwrap();
     let (mut left, mut adjustments) =
         (i64::try_from(missing).unwrap(), std::collections::BTreeMap::new());
-    for (address, account) in
-        shape.successor(&unsettled, 1, 3).unwrap().starts.iter().flat_map(|start| &start.accounts)
-    {
-        let share = if address.is_object() {
-            0
-        } else {
-            left.max(-i64::try_from(account.balance.0).unwrap())
-        };
+    let copy = shape.successor(&unsettled, 1, 3).unwrap();
+    let accounts = copy.starts.iter().flat_map(|start| &start.accounts);
+    for (address, account) in accounts.filter(|(address, _)| !address.is_object()) {
+        let share = left.max(-i64::try_from(account.balance.0).unwrap());
         adjustments.insert(*address, share);
         left -= share;
     }
