@@ -472,7 +472,9 @@ fn after_a_fork_the_operators_choose_a_side_and_settle_the_difference() {
     assert_eq!(next.network.supply, shape.network.supply);
     let (_, start) = cut.continue_in(next.genesis).unwrap();
     let credits = start.last_epochs.iter().flat_map(|last| &last.body.credits);
-    assert_eq!(credits.filter_map(Credit::adjustment).sum::<i128>(), missing);
+    // An object's adjustment is no settlement, but a refund that the cut has taken back.
+    let of_keys = credits.filter(|credit| !credit.payee.is_object());
+    assert_eq!(of_keys.filter_map(Credit::adjustment).sum::<i128>(), missing);
 }
 
 /// Ends all nine shards while credits are on their way, some of them at relays.
