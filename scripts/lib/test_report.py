@@ -18,7 +18,7 @@ TOOLS = (
 PASSES = '<testcase classname="crate" name="passes" time="27.2"/>'
 FAILS = '<testcase classname="crate" name="fails"><failure/></testcase>'
 NO_TOOL = '<testcase classname="crate" name="traces"><system-out>SKIPPED: there is no tracer\n</system-out></testcase>'
-NO_PROCESSOR = '<testcase classname="crate" name="vectors"><system-out>SKIPPED: this processor has no AVX-512\n</system-out></testcase>'
+NO_PROCESSOR = '<testcase classname="crate" name="vectors"><system-out>SKIPPED: this processor has no AVX2\n</system-out></testcase>'
 
 
 class Checkout:

@@ -242,7 +242,7 @@ fn matches_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
 
 enum Multiples {
     Comb(Comb<EdwardsPoint>),
-    /// A faster table for processors with AVX-512 IFMA, the 52-bit multiply-add instructions.
+    /// A table for processors with AVX2 or more.
     #[cfg(target_arch = "x86_64")]
     Lanes(lanes::Table),
 }
@@ -368,8 +368,7 @@ impl fmt::Debug for SecretKey {
 /// Returns whether **all** signatures are valid. An empty batch is valid.
 ///
 /// The result agrees with verifying each signature singly, except with probability 2⁻¹²⁸. In a
-/// batch of 1,024, each signature costs about 4 µs with AVX-512 IFMA, 8 µs with plain AVX-512 and
-/// 16 µs with AVX2.
+/// batch of 1,024, each signature costs about 4 µs with AVX-512 IFMA, and 9 µs with AVX2.
 #[must_use]
 pub fn verify_batch(items: &[Item]) -> bool {
     match items {
@@ -380,8 +379,8 @@ pub fn verify_batch(items: &[Item]) -> bool {
 }
 
 /// Verifies like [`verify_batch`], but takes decompressed keys from `cache` where that is faster.
-/// Without AVX-512, a signature then costs 12 µs. With AVX-512, only small batches use the cache.
-/// Larger batches go to the vectorised code, which decompresses eight keys at once.
+/// With AVX2 or more, only small batches use the cache. Larger batches go to the vectorised code,
+/// which decompresses eight keys at once.
 #[must_use]
 pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
     match items {
@@ -391,8 +390,7 @@ pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
     }
 }
 
-/// Returns whether this processor has AVX-512, with which batches are verified eight points at a
-/// time.
+/// Returns whether this processor has AVX2, with which batches are verified eight points at a time.
 #[must_use]
 pub fn has_lanes() -> bool {
     #[cfg(target_arch = "x86_64")]

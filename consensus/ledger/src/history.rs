@@ -70,8 +70,8 @@ impl TransactionsRoot {
 /// The key of a leaf of [`Transactions`], with a slot's outcome, or with `None` for a record.
 pub(crate) type Transaction = (Key, Option<Fate>);
 
-/// Returns the leaves of slots and of records, in the order of their keys. If they are added a few
-/// at a time, each node of the trie is then still hashed only about once.
+/// Returns the leaves of slots and of records, sorted by key. In that order, each node of the trie
+/// is hashed only about once, even if the leaves are added in slices.
 pub(crate) fn leaves(entries: &[Entry], records: impl Iterator<Item = Key>) -> Vec<Transaction> {
     let slots = Vec::from_iter(entries.iter().map(|entry| entry.slot));
     let fates = slot_keys(&slots).zip(entries.iter().map(|entry| Some(entry.fate)));

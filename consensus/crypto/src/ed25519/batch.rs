@@ -11,10 +11,10 @@
 //! of its time on the two square roots that decompress each A and R. And its point additions use
 //! only half of the capacity of the processor's multiplier.
 //!
-//! Our own engine ([`super::lanes`]) works on eight points at once, one in each lane of an AVX-512
-//! vector. For a batch of 1,024 it needs half of dalek's time, or a quarter if the processor also
-//! has IFMA, the 52-bit multiply-add. With AVX2 this approach gains too little. So without AVX-512
-//! dalek computes the sum, and each key found in a [`KeyCache`] saves one square root.
+//! Our own engine ([`super::lanes`]) works on eight points at once, one in each lane of a vector.
+//! For a batch of 1,024 it needs half of dalek's time with AVX2, or a quarter with AVX-512 IFMA, the
+//! 52-bit multiply-add. For small batches and on other processors, dalek computes the sum, and each
+//! key found in a [`KeyCache`] saves one square root.
 //!
 //! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ). The factor 8 puts Eᵢ into the group of
 //! prime order ℓ, whatever small-order components A and R have. If every Eᵢ is 0, so is the sum. If
@@ -44,19 +44,18 @@ use super::lanes;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Engine {
     Portable,
-    /// Our AVX-512 implementation of Pippenger's method. The field is the window width, which is
-    /// the size of the digits that coefficients are split into: 4 or 8 bits.
+    /// Our implementation of Pippenger's method. The field is the window width, which is the
+    /// size of the digits that coefficients are split into: 4 or 8 bits.
     #[cfg(target_arch = "x86_64")]
     Lanes(u32),
 }
 
-/// The smallest batch for which our AVX-512 engine beats dalek, which has a lower setup cost.
+/// The smallest batch for which our engine beats dalek, which has a lower setup cost.
 #[cfg(target_arch = "x86_64")]
 const LANES_FROM: usize = 8;
-/// The smallest batch for which our AVX-512 engine beats dalek on a processor without IFMA, where a
-/// product takes twice as many instructions.
+/// The same on a processor without IFMA, where a product takes several times as many instructions.
 #[cfg(target_arch = "x86_64")]
-const NARROW_LANES_FROM: usize = 24;
+const NARROW_LANES_FROM: usize = 32;
 /// The smallest batch that uses windows of 8 bits instead of 4. In Pippenger's method, wider
 /// windows need fewer additions per point, but more buckets, which must be added up at the end.
 /// From this size on, the saving is greater than that cost.
@@ -77,9 +76,9 @@ impl Engine {
     /// Returns the *bias*, a constant that is subtracted from 128 random bits to give a coefficient
     /// z.
     ///
-    /// The AVX-512 engine subtracts 2^(width−1) from each digit of the random bits, and the bias is
-    /// the number with that value in every digit. So the engine multiplies R by z = bits − bias,
-    /// and the terms for A and B must use the same z.
+    /// Our engine subtracts 2^(width−1) from each digit of the random bits, and the bias is the
+    /// number with that value in every digit. So the engine multiplies R by z = bits − bias, and
+    /// the terms for A and B must use the same z.
     fn bias(self) -> u128 {
         match self {
             Engine::Portable => 0,

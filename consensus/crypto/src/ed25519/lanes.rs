@@ -1,11 +1,12 @@
-//! Evaluates the ed25519 verification equations with AVX-512, on eight points at a time: one in
-//! each *lane* of a vector.
+//! Evaluates the ed25519 verification equations on eight points at a time: one in each *lane* of a
+//! vector.
 //!
 //! An equation holds if a sum of multiples of points has *small* order, which means that 8 times
 //! the sum is the neutral point.
 //!
-//! The submodules must run only on a processor with AVX-512. This file wraps them in safe
-//! functions.
+//! The submodules are compiled twice, for AVX2 and for AVX-512 with IFMA, and this file chooses
+//! between them. A function that computes with vectors has to be `#[simd]` or `#[inline(always)]`,
+//! and should do so outside closures. Otherwise each instruction becomes a call.
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -21,47 +22,53 @@ mod point;
 mod sum;
 
 use curve25519_dalek::{edwards::EdwardsPoint, scalar::Scalar, traits::Identity as _};
+use fearless_simd::Level;
 
-pub(super) use field::has_ifma;
 pub(super) use fixed::Table;
 pub(super) use sum::{Term, bias};
 
+/// Runs `$body` with the best instructions of this processor, which must be [`available`].
+macro_rules! with_best {
+    (|$simd:ident| $body:expr) => {
+        match (Level::new().as_avx512(), Level::new().as_avx2()) {
+            (Some($simd), _) => $body,
+            (None, Some($simd)) => $body,
+            (None, None) => panic!("this processor lacks AVX2"),
+        }
+    };
+}
+
 pub(super) fn available() -> bool {
-    is_x86_feature_detected!("avx512f")
+    Level::new().as_avx2().is_some()
+}
+
+pub(super) fn has_ifma() -> bool {
+    Level::new().as_avx512().is_some()
 }
 
 #[cfg(test)]
 pub(super) fn available_or_skip() -> bool {
     if !available() {
-        println!("SKIPPED: this processor has no AVX-512");
+        println!("SKIPPED: this processor has no AVX2");
     }
     available()
 }
 
 /// Returns whether 8 times the sum of all terms is the neutral point.
-#[allow(
-    unsafe_code,
-    reason = "a function compiled for more than the baseline may only run where that exists"
-)]
 pub(super) fn is_small(width: u32, long: &[Term<4>], short: &[Term<2>]) -> bool {
-    assert!(available(), "asked for on a processor that cannot");
-    // SAFETY: the assertion above shows that the processor has AVX-512.
-    unsafe {
-        if width == 8 { sum::is_small::<8>(long, short) } else { sum::is_small::<4>(long, short) }
+    if width == 8 {
+        with_best!(|simd| sum::is_small::<_, 8>(simd, long, short))
+    } else {
+        with_best!(|simd| sum::is_small::<_, 4>(simd, long, short))
     }
 }
 
 /// Precomputes the table that [`is_small_fixed`] needs for `point`: m·16ⁱ·`point`, for all i < 64
 /// and m ≤ 8. Building it takes about 2 ms.
 ///
-/// Returns `None` if the processor lacks IFMA, the 52-bit multiply-add of AVX-512, because a table
-/// would then gain little.
-#[allow(
-    unsafe_code,
-    reason = "a function compiled for more than the baseline may only run where that exists"
-)]
+/// Returns `None` if the processor lacks AVX2.
 pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
-    if !available() || !has_ifma() {
+    if !available() {
         return None;
     }
     let mut multiples = [[[0; 32]; 9]; 64];
@@ -73,22 +80,16 @@ pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
         }
         (0..4).for_each(|_| point += point);
     }
-    // SAFETY: the check above shows that the processor has AVX-512.
-    unsafe { fixed::table(|digit, times| multiples[digit][times]) }
+    with_best!(|simd| fixed::table(simd, |digit, times| multiples[digit][times]))
 }
 
 /// Checks the equation of a single signature: returns whether 8·(Σ scalar·point − R) is the neutral
 /// point. `terms` has the tables of the key and of the base point, each with its scalar. `r` is the
 /// encoding of the signature's point R.
-#[allow(
-    unsafe_code,
-    reason = "a function compiled for more than the baseline may only run where that exists"
-)]
 pub(super) fn is_small_fixed(terms: [(&Table, Scalar); 2], r: &[u8; 32]) -> bool {
     // The tables are made for digits of 4 bits.
     let terms = terms.map(|(table, scalar)| (table, biased(scalar.as_bytes(), 4)));
-    // SAFETY: a `Table` can only have been built on a processor with AVX-512.
-    unsafe { fixed::is_small(terms, r) }
+    with_best!(|simd| fixed::is_small(simd, terms, r))
 }
 
 pub(super) fn words(bits: u128) -> [u64; 2] {

@@ -116,7 +116,8 @@ impl Certify {
         self.on_certified(cx, digest, &fresh);
     }
 
-    /// Marks those of a live batch's payments `bits` as applied that an executed cut has.
+    /// Looks for the payments `bits` of a live batch in the executed cuts, and marks those that it
+    /// finds as applied.
     ///
     /// Each may cost a search of the whole index. So a new batch has to be certified first, or a
     /// Byzantine gateway could stall this replica with payments for passed slots.

@@ -1,12 +1,9 @@
-//! Arithmetic on eight elements of the field mod p = 2²⁵⁵ − 19 at once, one in each lane of an
-//! AVX-512 vector.
-//!
-//! Products use the 52-bit multiply-add if the processor has it ([`ifma`]), and otherwise the
-//! 32-bit multiplier ([`narrow`]).
+//! Arithmetic on eight elements of the field mod p = 2²⁵⁵ − 19 at once, one in each lane of a
+//! vector.
 //!
 //! An element consists of five limbs in base 2⁵¹. Carries are not fully propagated, so a limb can
 //! slightly exceed 51 bits. Invariant: every limb of a [`Field`] is at most [`LIMB_MAX`], which is
-//! below 2⁵¹ + 2¹⁵. So a limb always fits the 52 bits that the multiply-add reads.
+//! below 2⁵¹ + 2¹⁵. So a limb always fits the 52 bits that a multiplication reads.
 //!
 //! Intermediate results break the invariant: even the sum of two limbs can exceed 52 bits. So each
 //! arithmetic operation ends with [`reduce`], which restores the invariant. It accepts limbs up to
@@ -16,40 +13,26 @@
 //! | --- | --- | --- | --- |
 //! | `add` | 2⁵¹ + 2¹⁵ | 2⁵² + 2¹⁶ | |
 //! | `sub` | 2⁵¹ + 2¹⁵ | 2⁵³ | 2p is added first, and each of its limbs is at least 2⁵² − 38, so nothing falls below 0 |
-//! | `mul`, `square` | 2⁵¹ + 2¹⁵ | 2⁶⁰ | see [`ifma`] and [`narrow`] |
+//! | `mul`, `square` | 2⁵¹ + 2¹⁵ | 2⁶¹ | see [`product`] |
 //! | `canonical` | 2⁶¹ | | the reduced value is below 2p, so p is subtracted at most once |
 
-mod ifma;
 mod limbs;
-mod narrow;
+mod product;
 
 pub(super) use limbs::Field;
 
-use core::arch::x86_64::{
-    __m512i, __mmask8, _mm512_add_epi64, _mm512_and_si512, _mm512_cmpeq_epi64_mask,
-    _mm512_loadu_si512, _mm512_mask_blend_epi64, _mm512_or_si512, _mm512_setzero_si512,
-    _mm512_slli_epi64, _mm512_srli_epi64, _mm512_storeu_si512, _mm512_sub_epi64,
-    _mm512_test_epi64_mask,
-};
-use limbs::{BITS, LIMB_MAX, MASK, WIDE_MAX, add_19_times, assert_at_most, reduce, splat};
-
-#[inline]
-pub(crate) fn has_ifma() -> bool {
-    is_x86_feature_detected!("avx512ifma")
-}
-
-/// The limbs of 2p. Each is at least as large as any limb of an element, so adding 2p before a
-/// subtraction prevents underflow.
-const TWICE_P: [u64; 5] = [2 * (MASK - 18), 2 * MASK, 2 * MASK, 2 * MASK, 2 * MASK];
+use fearless_simd::{mask64x8, prelude::*, u64x8};
+use fearless_simd_macros::simd;
+use limbs::{BITS, LIMB_MAX, MASK, TWICE_P, WIDE_MAX, assert_at_most, reduce, times_19};
+use product::square_times;
 
 /// Proves the bounds in the module's table at compile time. Compilation fails if an assertion fails
 /// or a value overflows 64 bits.
 const _: () = {
-    // `reduce`: the carry fits the 32 bits that the multiplier reads, and the result keeps the
-    // invariant.
+    // `reduce`: the result keeps the invariant.
     let carry = WIDE_MAX >> BITS;
     let (first, other) = (MASK + 19 * carry, MASK + carry);
-    assert!(carry < 1 << 32 && first <= LIMB_MAX && other <= LIMB_MAX);
+    assert!(first <= LIMB_MAX && other <= LIMB_MAX);
     // `add` and `sub` stay within the input bound of `reduce`. `sub` never borrows, because it
     // first adds 2p = 2²⁵⁶ − 38.
     assert!(2 * LIMB_MAX <= WIDE_MAX);
@@ -74,180 +57,127 @@ const _: () = {
 /// A single element, in the form that is used for constants and in memory.
 pub(super) type Limbs = [u64; 5];
 
-#[inline]
-#[target_feature(enable = "avx512f")]
-#[allow(unsafe_code, reason = "the intrinsic takes a raw pointer")]
-pub(super) fn load(words: &[u64; 8]) -> __m512i {
-    // SAFETY: reads the 64 bytes of `words`, at any alignment.
-    unsafe { _mm512_loadu_si512(words.as_ptr().cast()) }
-}
-
-#[inline]
-#[target_feature(enable = "avx512f")]
-#[allow(unsafe_code, reason = "the intrinsic takes a raw pointer")]
-pub(super) fn store(words: &mut [u64; 8], lanes: __m512i) {
-    // SAFETY: writes the 64 bytes of `words`, at any alignment.
-    unsafe { _mm512_storeu_si512(words.as_mut_ptr().cast(), lanes) }
-}
-
-impl Field {
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn splat(limbs: &Limbs) -> Field {
-        Field::from_limbs([
-            splat(limbs[0]),
-            splat(limbs[1]),
-            splat(limbs[2]),
-            splat(limbs[3]),
-            splat(limbs[4]),
-        ])
+impl<S: Simd> Field<S> {
+    #[inline(always)]
+    pub(super) fn splat(simd: S, limbs: &Limbs) -> Self {
+        let mut vectors = [u64x8::splat(simd, 0); 5];
+        for k in 0..5 {
+            vectors[k] = u64x8::splat(simd, limbs[k]);
+        }
+        Field::from_limbs(vectors)
     }
 
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn from_limbs(limbs: [__m512i; 5]) -> Field {
+    #[inline(always)]
+    pub(super) fn from_limbs(limbs: [u64x8<S>; 5]) -> Self {
         assert_at_most(&limbs, LIMB_MAX);
         Field(limbs)
     }
 
-    #[inline]
-    pub(super) fn limbs(&self) -> [__m512i; 5] {
+    #[inline(always)]
+    pub(super) fn limbs(&self) -> [u64x8<S>; 5] {
         self.0
+    }
+
+    #[inline(always)]
+    pub(super) fn simd(&self) -> S {
+        self.0[0].token()
     }
 
     /// Reads eight little-endian integers, `bytes[i]` into lane i, ignoring bit 255. The limbs are
     /// below 2⁵¹, but the values are not reduced mod p.
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn from_bytes(bytes: &[[u8; 32]; 8]) -> Field {
-        let mut words = [[0; 8]; 4];
+    #[inline(always)]
+    pub(super) fn from_bytes(simd: S, bytes: &[[u8; 32]; 8]) -> Self {
+        let mut words = [u64x8::splat(simd, 0); 4];
         for (lane, bytes) in bytes.iter().enumerate() {
             for (word, bytes) in words.iter_mut().zip(bytes.as_chunks().0) {
                 word[lane] = u64::from_le_bytes(*bytes);
             }
         }
-        let [a, b, c, d] = [load(&words[0]), load(&words[1]), load(&words[2]), load(&words[3])];
-        let mut limbs = [
-            a,
-            _mm512_or_si512(_mm512_srli_epi64::<51>(a), _mm512_slli_epi64::<13>(b)),
-            _mm512_or_si512(_mm512_srli_epi64::<38>(b), _mm512_slli_epi64::<26>(c)),
-            _mm512_or_si512(_mm512_srli_epi64::<25>(c), _mm512_slli_epi64::<39>(d)),
-            _mm512_srli_epi64::<12>(d),
-        ];
+        let [a, b, c, d] = words;
+        let mut limbs = [a, a >> 51 | b << 13, b >> 38 | c << 26, c >> 25 | d << 39, d >> 12];
         for limb in &mut limbs {
-            *limb = _mm512_and_si512(*limb, splat(MASK));
+            *limb &= MASK;
         }
         Field(limbs)
     }
 
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn add(&self, other: &Field) -> Field {
+    #[inline(always)]
+    pub(super) fn add(&self, other: &Self) -> Self {
         let mut limbs = self.0;
         for k in 0..5 {
-            limbs[k] = _mm512_add_epi64(limbs[k], other.0[k]);
+            limbs[k] += other.0[k];
         }
         reduce(limbs)
     }
 
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn sub(&self, other: &Field) -> Field {
+    #[inline(always)]
+    pub(super) fn sub(&self, other: &Self) -> Self {
         assert_at_most(&other.0, LIMB_MAX);
         let mut limbs = self.0;
         for k in 0..5 {
-            limbs[k] = _mm512_sub_epi64(_mm512_add_epi64(limbs[k], splat(TWICE_P[k])), other.0[k]);
+            limbs[k] = limbs[k] + TWICE_P[k] - other.0[k];
         }
         reduce(limbs)
     }
 
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    #[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
-    pub(super) fn mul(&self, other: &Field) -> Field {
-        assert_at_most(&self.0, LIMB_MAX);
-        assert_at_most(&other.0, LIMB_MAX);
-        // SAFETY: the unsafe branch runs only if the processor has IFMA.
-        if has_ifma() { unsafe { ifma::mul(self, other) } } else { narrow::mul(self, other) }
+    #[inline(always)]
+    pub(super) fn mul(&self, other: &Self) -> Self {
+        product::mul(self.simd(), self, other)
     }
 
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn square(&self) -> Field {
-        square_times([*self], 1)[0]
+    #[inline(always)]
+    pub(super) fn square(&self) -> Self {
+        square_times(self.simd(), [*self], 1)[0]
     }
 
     /// Takes `other` in the lanes whose bit is set in `mask`, and `self` in the rest.
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn select(&self, other: &Field, mask: __mmask8) -> Field {
-        let mut limbs = self.0;
+    #[inline(always)]
+    pub(super) fn select(&self, other: &Self, mask: u8) -> Self {
+        let (mut limbs, mask) = (self.0, mask64x8::from_bitmask(self.simd(), mask.into()));
         for k in 0..5 {
-            limbs[k] = _mm512_mask_blend_epi64(mask, limbs[k], other.0[k]);
+            limbs[k] = mask.select(other.0[k], limbs[k]);
         }
         Field(limbs)
     }
 
     /// Reduces each element fully, to its unique value below p, and returns the limbs.
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    fn canonical(&self) -> [__m512i; 5] {
+    #[inline(always)]
+    fn canonical(&self) -> [u64x8<S>; 5] {
         let mut limbs = reduce(self.0).0;
         // Compute q = ⌊value / p⌋ as the carry out of value + 19. It is at most 1, since the value
         // is below 2p.
-        let mut carry = splat(19);
+        let mut carry = u64x8::splat(self.simd(), 19);
         for limb in limbs {
-            carry = _mm512_srli_epi64::<BITS>(_mm512_add_epi64(limb, carry));
+            carry = (limb + carry) >> BITS;
         }
         // value − q·p = value + 19·q − q·2²⁵⁵, so add 19·q and drop the last carry.
-        carry = add_19_times(_mm512_setzero_si512(), carry);
+        carry = times_19(carry);
         for limb in &mut limbs {
-            let sum = _mm512_add_epi64(*limb, carry);
-            carry = _mm512_srli_epi64::<BITS>(sum);
-            *limb = _mm512_and_si512(sum, splat(MASK));
+            let sum = *limb + carry;
+            (*limb, carry) = (sum & MASK, sum >> BITS);
         }
         limbs
     }
 
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn is_zero(&self) -> __mmask8 {
-        let limbs = self.canonical();
-        let mut any = limbs[0];
-        for limb in limbs {
-            any = _mm512_or_si512(any, limb);
-        }
-        _mm512_cmpeq_epi64_mask(any, _mm512_setzero_si512())
+    #[inline(always)]
+    pub(super) fn is_zero(&self) -> u8 {
+        let [a, b, c, d, e] = self.canonical();
+        (a | b | c | d | e).simd_eq(0).to_bitmask() as u8
     }
 
     /// Returns the mask of the lanes whose element is odd, which RFC 8032 calls "negative".
-    #[inline]
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn is_odd(&self) -> __mmask8 {
-        _mm512_test_epi64_mask(self.canonical()[0], splat(1))
-    }
-}
-
-#[inline]
-#[target_feature(enable = "avx512f")]
-#[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
-fn square_times<const N: usize>(fields: [Field; N], times: u32) -> [Field; N] {
-    fields.iter().for_each(|field| assert_at_most(&field.0, LIMB_MAX));
-    // SAFETY: the unsafe branch runs only if the processor has IFMA.
-    if has_ifma() {
-        unsafe { ifma::square_times(fields, times) }
-    } else {
-        fields.map(|field| narrow::square_times(&field, times))
+    #[inline(always)]
+    pub(super) fn is_odd(&self) -> u8 {
+        (self.canonical()[0] & 1).simd_eq(1).to_bitmask() as u8
     }
 }
 
 /// Computes x^((p − 5)/8) = x^(2²⁵² − 3), the power that a square root needs, for `N` vectors side
 /// by side. The intermediate results are x^(2ⁿ − 1) for n = 2, 4, 5, 10, 20, 40, 50, 100, 200, 250.
-#[inline]
-#[target_feature(enable = "avx512f")]
-pub(super) fn pow_p58<const N: usize>(x: [Field; N]) -> [Field; N] {
-    let square_and_mul = |base: [Field; N], times: u32, factor: [Field; N]| -> [Field; N] {
-        let squared = square_times(base, times);
+#[simd]
+pub(super) fn pow_p58<S: Simd, const N: usize>(simd: S, x: [Field<S>; N]) -> [Field<S>; N] {
+    let square_and_mul = |base, times: u32, factor: [Field<S>; N]| -> [Field<S>; N] {
+        let squared: [Field<S>; N] = square_times(simd, base, times);
         core::array::from_fn(|i| squared[i].mul(&factor[i]))
     };
     let n2 = square_and_mul(x, 1, x);

@@ -1,5 +1,4 @@
-//! Verifies a single ed25519 signature under a frequently used key, such as a committee member's,
-//! with AVX-512.
+//! Verifies a single ed25519 signature under a frequently used key, such as a committee member's.
 //!
 //! Verification multiplies the key and the base point by a scalar each. Both points are known in
 //! advance, so their multiples can be precomputed.
@@ -11,6 +10,8 @@
 
 use super::point::{Affine, Extended, Stored};
 use super::sum::{NEUTRAL_ENCODING, add_lanes, bucket_indices, decompress_all};
+use fearless_simd::Simd;
+use fearless_simd_macros::simd;
 
 const GROUP_POINTS: usize = 9 * 8;
 
@@ -20,11 +21,10 @@ pub(in super::super) struct Table(Vec<Stored>);
 
 /// Builds the table of a point P. `multiple(i, m)` must return the encoding of m·16ⁱ·P, for i < 64
 /// and m ≤ 8.
-#[target_feature(enable = "avx512f")]
-pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table> {
+pub(super) fn table(simd: impl Simd, multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table> {
     let at =
         |index: usize| multiple(index / GROUP_POINTS * 8 + index % 8, index % GROUP_POINTS / 8);
-    decompress_all(&(0..8 * GROUP_POINTS).map(at).collect::<Vec<_>>()).map(Table)
+    decompress_all(simd, &(0..8 * GROUP_POINTS).map(at).collect::<Vec<_>>()).map(Table)
 }
 
 /// Checks a signature's equation: returns whether `r` encodes a point R and 8·(Σ coefficient·P − R)
@@ -32,20 +32,20 @@ pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table
 ///
 /// The caller must have added 0x88…8 to each coefficient, because a digit d is read as the signed
 /// digit d − 8.
-#[target_feature(enable = "avx512f")]
-pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
+#[simd]
+pub(super) fn is_small<S: Simd>(simd: S, terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
     let mut encodings = [NEUTRAL_ENCODING; 8];
     encodings[0] = *r;
-    let [(nonce, valid)] = super::point::decompress(&[encodings]);
+    let [(nonce, valid)] = super::point::decompress(simd, &[encodings]);
     // Start with −R in lane 0. The mask 0xff makes `add_affine` subtract in all lanes.
-    let mut sum = Extended::neutral().add_affine(&nonce, 0xff);
+    let mut sum = Extended::neutral(simd).add_affine(&nonce, 0xff);
     for (table, coefficient) in terms {
         for (group, points) in table.0.chunks(GROUP_POINTS).enumerate() {
             let (at, negative) = bucket_indices::<4>(coefficient[group / 2] >> (32 * (group % 2)));
-            sum = sum.add_affine(&Affine::gather(points, &at), negative);
+            sum = sum.add_affine(&Affine::gather(simd, points, &at), negative);
         }
     }
     // Sum the lanes into lane 0, multiply by 8 with three doublings, and test lane 0. The argument
     // 0 gives all lanes the same weight, because the tables already include the powers of 16.
-    valid == 0xff && add_lanes(sum, 0).double(3).is_neutral() & 1 == 1
+    valid == 0xff && add_lanes(simd, sum, 0).double(simd, 3).is_neutral() & 1 == 1
 }

@@ -1,4 +1,4 @@
-//! Computes a sum Σ coefficient·point with AVX-512, and checks whether it has small order.
+//! Computes a sum Σ coefficient·point, and checks whether it has small order.
 //!
 //! The algorithm is Pippenger's. It splits each coefficient into digits of `WIDTH` bits. For each
 //! digit position, it adds all points whose digit is i into bucket i, and then computes Σ
@@ -17,6 +17,8 @@
 //! out. The digit 0 has a bucket too, which is left out of the sum.
 
 use super::point::{Affine, Bucket, Extended, NEUTRAL, Stored, decompress};
+use fearless_simd::Simd;
+use fearless_simd_macros::simd;
 
 /// One term of a sum: a point's encoding, and its coefficient plus [`bias`] in little-endian words.
 pub(in super::super) type Term<const WORDS: usize> = ([u8; 32], [u64; WORDS]);
@@ -28,13 +30,13 @@ pub(in super::super) const fn bias(width: u32) -> u64 {
     (u64::MAX / ((1 << width) - 1)) << (width - 1)
 }
 
-#[target_feature(enable = "avx512f")]
-pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
+#[simd]
+pub(super) fn decompress_all<S: Simd>(simd: S, encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     let mut points = Vec::with_capacity(encodings.len());
     for part in encodings.chunks(16) {
         let mut groups = [[NEUTRAL_ENCODING; 8]; 2];
         groups.as_flattened_mut()[..part.len()].copy_from_slice(part);
-        for ((affine, valid), group) in decompress(&groups).iter().zip(part.chunks(8)) {
+        for ((affine, valid), group) in decompress(simd, &groups).iter().zip(part.chunks(8)) {
             if *valid != 0xff {
                 return None;
             }
@@ -67,8 +69,9 @@ pub(super) fn bucket_indices<const WIDTH: u32>(digits: u64) -> ([usize; 8], u8) 
 
 /// Adds each point to the eight buckets that the digits of its coefficient in `group` select.
 /// Coefficients that are too short to have this group are skipped.
-#[target_feature(enable = "avx512f")]
-fn add_terms<const WIDTH: u32, const WORDS: usize>(
+#[simd]
+fn add_terms<S: Simd, const WIDTH: u32, const WORDS: usize>(
+    simd: S,
     buckets: &mut [Bucket],
     terms: &[Term<WORDS>],
     points: &[Stored],
@@ -81,52 +84,56 @@ fn add_terms<const WIDTH: u32, const WORDS: usize>(
     }
     for ((_, coefficient), point) in terms.iter().zip(points) {
         let (at, negative) = bucket_indices::<WIDTH>(coefficient[word] >> shift);
-        Extended::gather(buckets, &at)
-            .add_affine(&Affine::splat(point), negative)
+        Extended::gather(simd, buckets, &at)
+            .add_affine(&Affine::splat(simd, point), negative)
             .scatter(buckets, &at);
     }
 }
 
 /// Computes Σ i·bucketᵢ in each lane, as a sum of running sums.
-#[target_feature(enable = "avx512f")]
-fn add_buckets(buckets: &[Bucket]) -> Extended {
-    let (mut running, mut total) = (Extended::neutral(), Extended::neutral());
+#[simd]
+fn add_buckets<S: Simd>(simd: S, buckets: &[Bucket]) -> Extended<S> {
+    let (mut running, mut total) = (Extended::neutral(simd), Extended::neutral(simd));
     for digit in (1..buckets.len() / 8).rev() {
         let mut at = [8 * digit; 8];
         for (lane, at) in at.iter_mut().enumerate() {
             *at += lane;
         }
-        running = running.add(&Extended::gather(buckets, &at));
-        total = total.add(&running);
+        running = running.add(simd, &Extended::gather(simd, buckets, &at));
+        total = total.add(simd, &running);
     }
     total
 }
 
 /// Returns whether 8 times the sum of all terms is the neutral point. Returns `false` if an
 /// encoding is not a curve point.
-#[target_feature(enable = "avx512f")]
-pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Term<2>]) -> bool {
+#[simd]
+pub(in super::super) fn is_small<S: Simd, const WIDTH: u32>(
+    simd: S,
+    long: &[Term<4>],
+    short: &[Term<2>],
+) -> bool {
     let encodings: Vec<[u8; 32]> =
         long.iter().map(|(point, _)| *point).chain(short.iter().map(|(point, _)| *point)).collect();
-    let Some(points) = decompress_all(&encodings) else { return false };
+    let Some(points) = decompress_all(simd, &encodings) else { return false };
     let (long_points, short_points) = points.split_at(long.len());
 
     let mut buckets = vec![NEUTRAL; 8 * ((1 << (WIDTH - 1)) + 1)];
-    let (mut sum, mut shift) = (Extended::neutral(), 0);
+    let (mut sum, mut shift) = (Extended::neutral(simd), 0);
     // Combine the groups by Horner's rule, starting with the most significant.
     for group in (0..(256 / (8 * WIDTH)) as usize).rev() {
         buckets.fill(NEUTRAL);
-        add_terms::<WIDTH, 4>(&mut buckets, long, long_points, group);
-        add_terms::<WIDTH, 2>(&mut buckets, short, short_points, group);
-        sum = sum.double(shift).add(&add_buckets(&buckets));
+        add_terms::<S, WIDTH, 4>(simd, &mut buckets, long, long_points, group);
+        add_terms::<S, WIDTH, 2>(simd, &mut buckets, short, short_points, group);
+        sum = sum.double(simd, shift).add(simd, &add_buckets(simd, &buckets));
         shift = 8 * WIDTH as usize;
     }
-    add_lanes(sum, WIDTH as usize).double(3).is_neutral() & 1 == 1
+    add_lanes(simd, sum, WIDTH as usize).double(simd, 3).is_neutral() & 1 == 1
 }
 
 /// Combines the eight lanes into Σ 2^(width·i)·(lane i). The result is in lane 0.
-#[target_feature(enable = "avx512f")]
-pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
+#[simd]
+pub(super) fn add_lanes<S: Simd>(simd: S, mut sum: Extended<S>, width: usize) -> Extended<S> {
     // Fold lanes 4 to 7 onto lanes 0 to 3, then 2 and 3 onto 0 and 1, and then 1 onto 0.
     for step in [4usize, 2, 1] {
         let mut lanes = [NEUTRAL; 8];
@@ -135,7 +142,7 @@ pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
         for (lane, at) in at.iter_mut().enumerate() {
             *at = (lane + step) % 8;
         }
-        sum = sum.add(&Extended::gather(&lanes, &at).double(step * width));
+        sum = sum.add(simd, &Extended::gather(simd, &lanes, &at).double(simd, step * width));
     }
     sum
 }

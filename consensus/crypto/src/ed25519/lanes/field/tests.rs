@@ -1,10 +1,23 @@
 //! The field beside `ark-ff`'s, at every corner of the bounds: a carry that is lost once in 2³²
 //! elements is found here or by an attacker.
-#![allow(unsafe_code, reason = "tests")]
 
 use super::super::available_or_skip;
+use super::product::fold;
 use super::*;
 use ark_ff::{AdditiveGroup, BigInteger, Field as _, MontBackend, MontConfig, PrimeField};
+
+/// Runs `$body` with each set of instructions that this processor has.
+macro_rules! at_each_level {
+    (|$simd:ident| $body:expr) => {{
+        if let Some($simd) = fearless_simd::Level::new().as_avx2() {
+            $body;
+        }
+        if let Some($simd) = fearless_simd::Level::new().as_avx512() {
+            $body;
+        }
+    }};
+}
+pub(in super::super) use at_each_level;
 
 /// 2²⁵⁵ − 19.
 #[derive(MontConfig)]
@@ -91,22 +104,12 @@ pub(in super::super) fn value(limbs: &Limbs) -> Slow {
     limbs.iter().rev().fold(Slow::ZERO, |value, limb| value * base + Slow::from(*limb))
 }
 
-#[target_feature(enable = "avx512f")]
-pub(in super::super) fn of_lanes(lanes: &[Limbs; 8]) -> Field {
-    Field(std::array::from_fn(|k| load(&std::array::from_fn(|lane| lanes[lane][k]))))
+pub(in super::super) fn of_lanes<S: Simd>(simd: S, lanes: &[Limbs; 8]) -> Field<S> {
+    Field(std::array::from_fn(|k| u64x8::from_fn(simd, |lane| lanes[lane][k])))
 }
 
-#[target_feature(enable = "avx512f")]
-pub(in super::super) fn to_lanes(limbs: [__m512i; 5]) -> [Limbs; 8] {
-    let mut lanes = [[0; 5]; 8];
-    for k in 0..5 {
-        let mut row = [0; 8];
-        store(&mut row, limbs[k]);
-        for lane in 0..8 {
-            lanes[lane][k] = row[lane];
-        }
-    }
-    lanes
+pub(in super::super) fn to_lanes<S: Simd>(limbs: [u64x8<S>; 5]) -> [Limbs; 8] {
+    std::array::from_fn(|lane| limbs.map(|limb| limb[lane]))
 }
 
 /// The one form: limbs of 51 bits of the least representative.
@@ -116,8 +119,7 @@ fn canonical_limbs(value: Slow) -> Limbs {
 }
 
 /// A result that must be within the invariant, and what must come out of it.
-#[target_feature(enable = "avx512f")]
-fn assert_is(what: &str, got: &Field, want: &[Slow; 8]) {
+fn assert_is(what: &str, got: &Field<impl Simd>, want: &[Slow; 8]) {
     let (loose, strict) = (to_lanes(got.limbs()), to_lanes(got.canonical()));
     let (zero, odd) = (got.is_zero(), got.is_odd());
     for lane in 0..8 {
@@ -129,9 +131,8 @@ fn assert_is(what: &str, got: &Field, want: &[Slow; 8]) {
     }
 }
 
-#[target_feature(enable = "avx512f")]
-fn agrees(a: &[Limbs; 8], b: &[Limbs; 8], mask: u8) {
-    let (x, y) = (of_lanes(a), of_lanes(b));
+fn agrees(simd: impl Simd, a: &[Limbs; 8], b: &[Limbs; 8], mask: u8) {
+    let (x, y) = (of_lanes(simd, a), of_lanes(simd, b));
     let (u, v) = (a.map(|limbs| value(&limbs)), b.map(|limbs| value(&limbs)));
     let each = |f: fn(Slow, Slow) -> Slow| std::array::from_fn(|lane| f(u[lane], v[lane]));
     assert_is("itself", &x, &u);
@@ -139,9 +140,6 @@ fn agrees(a: &[Limbs; 8], b: &[Limbs; 8], mask: u8) {
     assert_is("sub", &x.sub(&y), &each(|u, v| u - v));
     assert_is("mul", &x.mul(&y), &each(|u, v| u * v));
     assert_is("square", &x.square(), &each(|u, _| u * u));
-    // The way of processors without IFMA, on all processors.
-    assert_is("narrow mul", &narrow::mul(&x, &y), &each(|u, v| u * v));
-    assert_is("narrow square", &narrow::square_times(&x, 1), &each(|u, _| u * u));
     let chosen = std::array::from_fn(|lane| if mask >> lane & 1 == 1 { v[lane] } else { u[lane] });
     assert_is("select", &x.select(&y, mask), &chosen);
 }
@@ -156,8 +154,7 @@ fn every_corner_of_the_invariant() {
             for b in
                 [a, std::array::from_fn(|_| draws.of(&all)), std::array::from_fn(|_| draws.limbs())]
             {
-                // SAFETY: the processor can, as just seen.
-                unsafe { agrees(&a, &b, draws.word() as u8) }
+                at_each_level!(|simd| agrees(simd, &a, &b, draws.word() as u8));
             }
         }
     }
@@ -173,43 +170,47 @@ fn every_corner_of_what_is_reduced() {
     }
     if available_or_skip() {
         for group in groups(&all) {
-            // SAFETY: the processor can, as just seen.
-            unsafe {
-                let limbs = of_lanes(&group).0;
+            at_each_level!(|simd| {
+                let limbs = of_lanes(simd, &group).0;
                 assert_is("reduce", &reduce(limbs), &group.map(|limbs| value(&limbs)));
                 let strict = to_lanes(Field(limbs).canonical());
                 assert_eq!(strict, group.map(|limbs| canonical_limbs(value(&limbs))));
-            }
+            });
         }
     }
 }
 
-/// Columns as full as 25 products can make them, and fuller.
+/// Columns as full and as empty as 25 products can make them, and more so.
 #[test]
-fn the_fullest_columns_fold() {
-    if !available_or_skip() {
-        return;
-    }
-    let pairs = [1u64, 2, 3, 4, 5, 4, 3, 2, 1];
-    let base = Slow::from(1u64 << 51);
-    for (low, high) in [
-        ((1u64 << 52) - 1, (1u64 << 50) + (1 << 16)),
-        (0, (1 << 50) + (1 << 16)),
-        ((1 << 52) - 1, 0),
-    ] {
-        let mut want = Slow::ZERO;
-        for (k, pairs) in pairs.iter().enumerate() {
-            let shift = base.pow([k as u64]);
-            want += shift
-                * (Slow::from(low * pairs) + Slow::from(1u64 << 52) * Slow::from(high * pairs));
+fn the_most_extreme_columns_fold() {
+    fn check(simd: impl Simd, split: u64, lows: [i64; 2]) {
+        let pairs = [1i64, 2, 3, 4, 5, 4, 3, 2, 1];
+        let fullest = (1 << (102 - split)) + (1 << 17);
+        for (low, high) in lows.into_iter().flat_map(|low| [(low, 0), (low, fullest)]) {
+            let product = Slow::from(low) + Slow::from(high) * Slow::from(1u64 << split);
+            let want = value(&[1; 5]).square() * product;
+            let sum = |count: i64, half: i64| u64x8::splat(simd, (count * half).cast_unsigned());
+            let sums = pairs.map(|count| [sum(count, low), sum(count, high)]);
+            assert_is("fold", &fold(sums), &[want; 8]);
         }
-        // SAFETY: the processor can, as just seen.
-        unsafe {
-            let got = ifma::fold(
-                pairs.map(|pairs| splat(low * pairs)),
-                pairs.map(|pairs| splat(high * pairs)),
-            );
-            assert_is("fold", &got, &[want; 8]);
+    }
+    if available_or_skip() {
+        let level = fearless_simd::Level::new();
+        level.as_avx2().inspect(|simd| check(*simd, 51, [-1 << 50, 1 << 50]));
+        level.as_avx512().inspect(|simd| check(*simd, 52, [0, (1 << 52) - 1]));
+    }
+}
+
+/// With floats, a product is rounded to a multiple of 2⁵¹. These lie halfway, or just beside.
+#[test]
+fn products_that_round_either_way() {
+    let factors = [1, 2, 3, 5, (1 << 25) - 1, 1 << 25, 3 << 25, (1 << 25) + 1];
+    let halves = [1 << 50, (1 << 50) - 1, (1 << 50) + 1, 3 << 49, 1 << 25, 5 << 25, MASK, LIMB_MAX];
+    if available_or_skip() {
+        for half in halves {
+            let (a, b) = ([[half; 5]; 8], factors.map(|factor| [factor; 5]));
+            at_each_level!(|simd| agrees(simd, &a, &b, 0));
+            at_each_level!(|simd| agrees(simd, &b, &a, 0));
         }
     }
 }
@@ -240,13 +241,16 @@ fn bytes_about_p_and_their_powers() {
             bytes[31] &= 0x7f;
             Slow::from_le_bytes_mod_order(&bytes)
         });
-        // SAFETY: the processor can, as just seen.
-        unsafe {
-            let got = Field::from_bytes(&bytes);
+        at_each_level!(|simd| {
+            let got = Field::from_bytes(simd, &bytes);
             assert!(to_lanes(got.limbs()).as_flattened().iter().all(|limb| *limb <= MASK));
             assert_is("from_bytes", &got, &want);
-            assert_is("pow_p58", &pow_p58([got.square(), got])[1], &want.map(|x| x.pow(exponent)));
-        }
+            assert_is(
+                "pow_p58",
+                &pow_p58(simd, [got.square(), got])[1],
+                &want.map(|x| x.pow(exponent)),
+            );
+        });
     }
 }
 
@@ -260,10 +264,9 @@ fn long_chains() {
     for _ in 0..100 {
         let (a, b): ([Limbs; 8], [Limbs; 8]) =
             (std::array::from_fn(|_| draws.limbs()), std::array::from_fn(|_| draws.limbs()));
-        let (mut u, mut v) = (a.map(|limbs| value(&limbs)), b.map(|limbs| value(&limbs)));
-        // SAFETY: the processor can, as just seen.
-        unsafe {
-            let (mut x, mut y) = (of_lanes(&a), of_lanes(&b));
+        at_each_level!(|simd| {
+            let (mut u, mut v) = (a.map(|limbs| value(&limbs)), b.map(|limbs| value(&limbs)));
+            let (mut x, mut y) = (of_lanes(simd, &a), of_lanes(simd, &b));
             for _ in 0..400 {
                 (x, y) = (x.mul(&y).sub(&x), y.add(&x).square());
                 for lane in 0..8 {
@@ -273,6 +276,6 @@ fn long_chains() {
             }
             assert_is("chain", &x, &u);
             assert_is("chain", &y, &v);
-        }
+        });
     }
 }

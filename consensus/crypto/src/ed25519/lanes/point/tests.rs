@@ -1,9 +1,8 @@
 //! Points beside dalek's, in every lane another one: each pair of small-order points, opposites and
 //! doubles.
-#![allow(unsafe_code, reason = "tests")]
 
 use super::super::available_or_skip;
-use super::super::field::tests::{Draws, Slow, of_lanes, to_lanes, value};
+use super::super::field::tests::{Draws, Slow, at_each_level, of_lanes, to_lanes, value};
 use super::*;
 use ark_ff::{AdditiveGroup, BigInteger, Field as _, PrimeField};
 use curve25519_dalek::constants::EIGHT_TORSION;
@@ -33,32 +32,28 @@ fn points() -> Vec<EdwardsPoint> {
         .collect()
 }
 
-#[target_feature(enable = "avx512f")]
-fn affine(points: &[EdwardsPoint; 8]) -> Affine {
-    let [(affine, valid)] = decompress(&[points.map(|point| point.compress().0)]);
+fn affine<S: Simd>(simd: S, points: &[EdwardsPoint; 8]) -> Affine<S> {
+    let [(affine, valid)] = decompress(simd, &[points.map(|point| point.compress().0)]);
     assert_eq!(valid, 0xff);
     affine
 }
 
 /// The points with Z drawn at random, in limbs that reach the bounds.
-#[target_feature(enable = "avx512f")]
-fn extended(points: &[EdwardsPoint; 8], draws: &mut Draws) -> Extended {
-    let sum = Extended::neutral().add_affine(&affine(points), 0);
-    let mut z = draws_lanes(draws);
+fn extended<S: Simd>(simd: S, points: &[EdwardsPoint; 8], draws: &mut Draws) -> Extended<S> {
+    let sum = Extended::neutral(simd).add_affine(&affine(simd, points), 0);
+    let mut z = draws_lanes(simd, draws);
     while z.is_zero() != 0 {
-        z = draws_lanes(draws);
+        z = draws_lanes(simd, draws);
     }
     Extended { x: sum.x.mul(&z), y: sum.y.mul(&z), z: sum.z.mul(&z), t: sum.t.mul(&z) }
 }
 
-#[target_feature(enable = "avx512f")]
-fn draws_lanes(draws: &mut Draws) -> Field {
-    of_lanes(&std::array::from_fn(|_| draws.limbs()))
+fn draws_lanes<S: Simd>(simd: S, draws: &mut Draws) -> Field<S> {
+    of_lanes(simd, &std::array::from_fn(|_| draws.limbs()))
 }
 
 /// Z ≠ 0, X·Y = Z·T, and the point is dalek's.
-#[target_feature(enable = "avx512f")]
-fn assert_are(got: &Extended, want: &[EdwardsPoint; 8]) {
+fn assert_are(got: &Extended<impl Simd>, want: &[EdwardsPoint; 8]) {
     let [x, y, z, t] = [got.x, got.y, got.z, got.t]
         .map(|field| to_lanes(field.limbs()).map(|limbs| value(&limbs)));
     for lane in 0..8 {
@@ -106,20 +101,20 @@ fn every_pair_of_points_adds() {
             let signed = std::array::from_fn(|lane| {
                 if negative >> lane & 1 == 1 { p[lane] - q[lane] } else { p[lane] + q[lane] }
             });
-            // SAFETY: the processor can, as just seen.
-            unsafe {
-                let (left, right) = (extended(&p, &mut draws), extended(&q, &mut draws));
-                assert_are(&left.add(&right), &sum);
-                assert_are(&left.add_affine(&affine(&q), negative), &signed);
-                assert_are(&left.double(1), &p.map(|point| point + point));
-                assert_are(&left.double(8), &p.map(|point| point * Scalar::from(256u16)));
+            at_each_level!(|simd| {
+                let (left, right) =
+                    (extended(simd, &p, &mut draws), extended(simd, &q, &mut draws));
+                assert_are(&left.add(simd, &right), &sum);
+                assert_are(&left.add_affine(&affine(simd, &q), negative), &signed);
+                assert_are(&left.double(simd, 1), &p.map(|point| point + point));
+                assert_are(&left.double(simd, 8), &p.map(|point| point * Scalar::from(256u16)));
                 // As one point for all lanes, by way of memory.
-                let stored = affine(&q).store()[3];
+                let stored = affine(simd, &q).store()[3];
                 let signed = std::array::from_fn(|lane| {
                     if negative >> lane & 1 == 1 { p[lane] - q[3] } else { p[lane] + q[3] }
                 });
-                assert_are(&left.add_affine(&Affine::splat(&stored), negative), &signed);
-            }
+                assert_are(&left.add_affine(&Affine::splat(simd, &stored), negative), &signed);
+            });
         }
     }
 }
@@ -167,21 +162,21 @@ fn decompresses_as_dalek_does() {
         for group in all.as_chunks::<8>().0 {
             let want = group.map(|bytes| CompressedEdwardsY(bytes).decompress());
             let mask = (0..8).fold(0, |mask, lane| mask | u8::from(want[lane].is_some()) << lane);
-            // SAFETY: the processor can, as just seen.
-            let (stored, valid) = unsafe {
-                let [_, (affine, valid)] = decompress(&[[all[0]; 8], *group]);
-                (affine.store(), valid)
-            };
-            assert_eq!(valid, mask);
+            let mut stored = Vec::new();
+            at_each_level!(|simd| {
+                let [_, (affine, valid)] = decompress(simd, &[[all[0]; 8], *group]);
+                assert_eq!(valid, mask);
+                stored.extend(affine.store());
+            });
             mixed += usize::from(mask != 0 && mask != 0xff);
-            for (stored, want) in stored.iter().zip(want) {
+            for (stored, want) in stored.iter().zip(want.into_iter().cycle()) {
                 let Some(want) = want else {
                     bad += 1;
                     continue;
                 };
                 good += 1;
-                let [plus, minus, product] =
-                    [0, 5, 10].map(|from| value(&std::array::from_fn(|k| stored[from + k])));
+                let [plus, minus, product] = [0, 5, 10]
+                    .map(|from| value(&std::array::from_fn(|k| stored.as_flattened()[from + k])));
                 let half = Slow::from(2u64).inverse().unwrap();
                 let (x, y) = ((plus - minus) * half, (plus + minus) * half);
                 assert_eq!(encoding(x, y), want.compress().0);
@@ -215,9 +210,8 @@ fn every_permutation_of_places() {
     let (mut order, mut counts, mut i, mut seen) = ([0, 1, 2, 3, 4, 5, 6, 7], [0; 8], 0, 0);
     // Heap's algorithm.
     while i < 8 {
-        // SAFETY: the processor can, as just seen.
-        unsafe {
-            let got = Extended::gather(&buckets, &order);
+        at_each_level!(|simd| {
+            let got = Extended::gather(simd, &buckets, &order);
             for (which, field) in [got.x, got.y, got.z, got.t].into_iter().enumerate() {
                 assert_eq!(
                     to_lanes(field.limbs()),
@@ -227,7 +221,7 @@ fn every_permutation_of_places() {
             let mut back = [NEUTRAL; 8];
             got.scatter(&mut back, &order);
             assert_eq!(back, buckets);
-        }
+        });
         seen += 1;
         while i < 8 && counts[i] == i {
             counts[i] = 0;
@@ -249,13 +243,12 @@ fn zeros_are_not_neutral() {
     if !available_or_skip() {
         return;
     }
-    // SAFETY: the processor can, as just seen.
-    unsafe {
-        let zero = Field::splat(&ZERO);
+    at_each_level!(|simd| {
+        let zero = Field::splat(simd, &ZERO);
         let zeros = Extended { x: zero, y: zero, z: zero, t: zero };
         assert_eq!(zeros.is_neutral(), 0);
-        assert_eq!(zeros.double(3).is_neutral(), 0);
-        assert_eq!(zeros.add(&Extended::neutral()).is_neutral(), 0);
-        assert_eq!(Extended::neutral().is_neutral(), 0xff);
-    }
+        assert_eq!(zeros.double(simd, 3).is_neutral(), 0);
+        assert_eq!(zeros.add(simd, &Extended::neutral(simd)).is_neutral(), 0);
+        assert_eq!(Extended::neutral(simd).is_neutral(), 0xff);
+    });
 }

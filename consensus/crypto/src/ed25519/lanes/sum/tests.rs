@@ -1,8 +1,7 @@
 //! The bucket method beside dalek's sums: any digits, any number of terms, points that meet
 //! themselves in a bucket.
-#![allow(unsafe_code, reason = "tests")]
 
-use super::super::field::tests::Draws;
+use super::super::field::tests::{Draws, at_each_level};
 use super::super::{available_or_skip, biased};
 use super::{Term, bias, decompress_all};
 use curve25519_dalek::constants::EIGHT_TORSION;
@@ -130,18 +129,18 @@ fn no_point_is_refused_at_every_place() {
     let mut none = [0; 32];
     none[0] = 2;
     for count in 0..26 {
-        let mut encodings = vec![point; count];
-        // SAFETY: the processor can, as just seen.
-        let decompressed = unsafe { decompress_all(&encodings) }.unwrap();
-        assert!(
-            decompressed.len() == count
-                && decompressed.iter().all(|stored| *stored == decompressed[0])
-        );
-        for index in 0..count {
-            encodings[index] = none;
-            // SAFETY: the processor can, as just seen.
-            assert!(unsafe { decompress_all(&encodings) }.is_none(), "{index} of {count}");
-            encodings[index] = point;
-        }
+        at_each_level!(|simd| {
+            let mut encodings = vec![point; count];
+            let decompressed = decompress_all(simd, &encodings).unwrap();
+            assert!(
+                decompressed.len() == count
+                    && decompressed.iter().all(|stored| *stored == decompressed[0])
+            );
+            for index in 0..count {
+                encodings[index] = none;
+                assert!(decompress_all(simd, &encodings).is_none(), "{index} of {count}");
+                encodings[index] = point;
+            }
+        });
     }
 }
