@@ -5,8 +5,10 @@
 //! the sum is the neutral point.
 //!
 //! The submodules are compiled twice, for AVX2 and for AVX-512 with IFMA, and this file chooses
-//! between them. A function that computes with vectors has to be `#[simd]` or `#[inline(always)]`,
-//! and should do so outside closures. Otherwise each instruction becomes a call.
+//! between them. The first stands for all of x86-64-v3, and the second for all that Ice Lake has.
+//!
+//! A function that computes with vectors has to be `#[simd]` or `#[inline(always)]`, and should do
+//! so outside closures. Otherwise each instruction can become a call.
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,

@@ -10,9 +10,9 @@
 //!
 //! **With AVX2,** the widest multiplier is that for floats, which are exact here. A float from 2¹⁰³
 //! to 2¹⁰⁴ is a multiple of 2⁵¹, so adding a product to 2¹⁰³ rounds it to its high half. A fused
-//! multiply-add rounds only once, so it then gives the rest exactly. That low half is at most 2⁵⁰,
-//! and can be negative. Floats between two powers of two are evenly spaced, so each half is the
-//! difference between the bits of its float and those of a constant.
+//! multiply-add rounds only once, so it then gives the rest exactly. Rust rounds to the nearest
+//! float, so that low half is between −2⁵⁰ and 2⁵⁰. Floats between two powers of two are evenly
+//! spaced, so each half is the difference between the bits of its float and those of a constant.
 
 use super::limbs::{BITS, Field, LIMB_MAX, TWICE_P, WIDE_MAX, assert_at_most, reduce, times_19};
 use core::arch::x86_64::{_mm512_madd52hi_epu64, _mm512_madd52lo_epu64};
