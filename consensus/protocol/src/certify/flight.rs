@@ -4,6 +4,10 @@
 //! follows the time that batches take to become final, as in delay-based congestion control
 //! (Brakmo and Peterson, "TCP Vegas", 1995). All times are in microseconds, and `target` is
 //! [`Wait::Final`](crate::timeouts::Wait::Final).
+//!
+//! The same times show how long batches wait in the replicas' queues. If they do, the gateway sends
+//! fewer and larger ones. Otherwise the fixed costs of small batches would fill the processors at
+//! any load, and leave no time for cuts.
 
 use smt_types::Digest;
 use std::collections::VecDeque;
@@ -19,6 +23,10 @@ const TARGETS_MAX: u64 = 4;
 
 /// A shard counts as at its capacity for this many targets after a batch was late.
 const TARGETS_AT_CAPACITY: u64 = 10;
+
+/// The longest pause between two batches. A batch that has queued for longer counts as this long,
+/// so that one stall is soon forgotten.
+const PAUSE_MAX: u64 = 70_000;
 
 #[derive(Clone, Debug)]
 struct Sent {
@@ -39,11 +47,18 @@ pub(crate) struct Flight {
     pub(super) at_capacity: Option<u64>,
     /// The batches, oldest first.
     sent: VecDeque<Sent>,
+    /// The time of the quickest batch. It rises slowly, because the peers may move further away.
+    quickest: u64,
+    /// How much longer than that the recent batches have taken, on average.
+    queued: u64,
+    /// Whether a payment has arrived while the newest batch was in flight.
+    is_crowded: bool,
 }
 
 impl Default for Flight {
     fn default() -> Flight {
-        Flight { limit: INITIAL, at_capacity: None, sent: VecDeque::new() }
+        let (at_capacity, sent, queued, is_crowded) = Default::default();
+        Flight { limit: INITIAL, at_capacity, sent, quickest: u64::MAX, queued, is_crowded }
     }
 }
 
@@ -64,7 +79,18 @@ impl Flight {
         if self.is_full() { 0 } else { usize::try_from(free).unwrap_or(usize::MAX) }
     }
 
+    pub(super) fn note_arrival(&mut self) {
+        self.is_crowded |= !self.sent.is_empty();
+    }
+
+    /// Returns how long after the newest batch the next one may leave. A lone client that awaits
+    /// each `final` gets no pause, because nothing would join its batch.
+    pub(super) fn pause(&self) -> u64 {
+        if self.is_crowded { (self.queued.saturating_mul(5) / 2).min(PAUSE_MAX) } else { 0 }
+    }
+
     pub(super) fn begin(&mut self, batch: Digest, count: u64, now: u64) {
+        self.is_crowded = false;
         let flight = self.payments().saturating_add(count);
         self.sent.push_back(Sent { batch, at: now, count, flight });
     }
@@ -89,6 +115,9 @@ impl Flight {
     fn end_oldest(&mut self, batches: usize, now: u64, target: u64) {
         for Sent { at, count, flight, .. } in self.sent.drain(..batches) {
             let took = now.saturating_sub(at);
+            self.quickest = took.min(self.quickest.saturating_add(self.quickest.div_ceil(256)));
+            let queued = took.saturating_sub(self.quickest).min(PAUSE_MAX);
+            self.queued = self.queued.saturating_mul(7).saturating_add(queued) / 8;
             let scaled = |n: u64| n.saturating_mul(target).checked_div(took).unwrap_or(u64::MAX);
             if took <= target {
                 self.limit = scaled(flight).min(flight.saturating_mul(4)).max(self.limit);
@@ -156,6 +185,34 @@ mod tests {
             assert!(flight.end(&Digest::ZERO, now + took, TARGET));
         }
         assert_eq!((flight.limit, flight.at_capacity), (INITIAL - 1, None));
+    }
+
+    /// Returns the pause after batches that take these times, if others pay meanwhile.
+    fn pause_after(flight: &mut Flight, times: impl IntoIterator<Item = u64>, others: bool) -> u64 {
+        for took in times {
+            flight.begin(Digest::ZERO, 1, 0);
+            if others {
+                flight.note_arrival();
+            }
+            flight.end(&Digest::ZERO, took, TARGET);
+            flight.note_arrival();
+        }
+        flight.pause()
+    }
+
+    #[test]
+    fn batches_pause_for_queues_and_not_for_distance() {
+        for delay in [2_000, 300_000] {
+            let mut flight = Flight::default();
+            assert_eq!(pause_after(&mut flight, [delay; 100], true), 0);
+            let busy = [delay + 16_000, delay + 16_000, delay + 16_000, delay].repeat(10);
+            let pause = pause_after(&mut flight, busy.clone(), true);
+            assert!((20_000..30_000).contains(&pause), "{pause}");
+            assert_eq!(pause_after(&mut flight, busy, false), 0, "a lone client");
+            assert!(pause_after(&mut flight, [delay; 30], true) < 1_000, "the queues are gone");
+            assert!(pause_after(&mut flight, [delay + 9_000_000], true) < 25_000, "one stall");
+            assert_eq!(pause_after(&mut flight, [2 * delay; 400], true), 0, "peers have moved");
+        }
     }
 
     #[test]

@@ -180,6 +180,7 @@ impl Certify {
         self.line_up(cx, slot.payer);
         let is_funded = self.mempool.is_funded(&slot);
         self.mempool.fresh = self.mempool.fresh.saturating_add(usize::from(is_funded));
+        self.mempool.flight.note_arrival();
         if self.mempool.fresh == usize::from(cx.id.params.batch_max) {
             // Enough payments for a full batch have arrived, and a full batch does not wait for
             // votes.
@@ -213,11 +214,13 @@ impl Certify {
         }
     }
 
-    /// Returns how much longer our next batch has to wait, in microseconds. Two delays run from
-    /// when our newest batch was sent, and the longer delay applies:
+    /// Returns how much longer our next batch has to wait, in microseconds. Three delays run from
+    /// when our newest batch was sent, and the longest applies:
     ///
     /// - While earlier batches still await a quorum of votes, we wait so that more payments share
     ///   the next batch. A full batch skips this delay.
+    /// - If recent batches have waited in queues, we pause so that those drain. A full batch skips
+    ///   this delay too.
     /// - As our share of the window fills up, we slow down so that the room lasts until a cut.
     fn batch_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (me, params) = (cx.me().replica, &cx.id.params);
@@ -233,9 +236,10 @@ impl Certify {
             !is_full && !state.returned && state.votes.voters() < cx.id.committee.quorum()
         });
         let for_answers = pacing::for_answers_us(params, open.map(BatchState::count));
+        let for_queues = if is_full { 0 } else { self.mempool.flight.pause() };
         let live = self.load.get(&me).map_or(0, |load| load.batches);
         let for_room = pacing::for_room_us(params, live as u64, cx.id.gateway_batches() as u64);
-        for_answers.max(for_room).saturating_sub(cx.now.abs_diff(newest_at))
+        for_answers.max(for_queues).max(for_room).saturating_sub(cx.now.abs_diff(newest_at))
     }
 
     fn flush_in(&mut self, cx: &mut Cx<'_>, wait: u64) {
