@@ -139,6 +139,23 @@ fn memory_tables_and_copies_give_the_same_rows() {
 }
 
 #[test]
+fn the_seats_of_a_committee_flush_after_different_cuts() {
+    for context in [context(), StoreContext::new(64 << 20, 64 << 20)] {
+        let first_flush = |seat| {
+            let dir = tempfile::tempdir().unwrap();
+            let context = context.for_seat(smt_types::ReplicaIndex(seat));
+            let store = Store::open(dir.path(), &context, IDENTITY).unwrap();
+            (1..=80).find(|epoch| {
+                run(&store, *epoch..=*epoch);
+                !store.spans().is_empty()
+            })
+        };
+        let epochs = [0, 1, 2, 3].map(|seat| first_flush(seat).unwrap());
+        assert!(epochs.is_sorted_by(|one, next| one + 1 < *next), "{epochs:?}");
+    }
+}
+
+#[test]
 fn a_cut_that_was_never_committed_leaves_no_row() {
     let dir = tempfile::tempdir().unwrap();
     let store = open(dir.path()).unwrap();

@@ -1,8 +1,9 @@
 //! The thread that makes the rows of each cut's [index](smt_consensus::index), and writes them.
 //!
-//! The core thread does not wait for it. A query that needs a cut's rows earlier makes them itself,
-//! and the next start makes those that a crash has lost.
+//! The core thread does not wait for it, and has a higher priority. A query that needs a cut's rows
+//! earlier makes them itself, and the next start makes those that a crash has lost.
 
+use smt_base::process::lower_priority;
 use smt_store::{Store, StoreError};
 use smt_types::Epoch;
 use smt_types::message::NodeId;
@@ -21,7 +22,10 @@ type Thread = JoinHandle<Result<(), StoreError>>;
 impl Indexer {
     pub(crate) fn start(node: NodeId, store: Arc<Store>) -> std::io::Result<Indexer> {
         let (notices, queue) = sync_channel(WAITING_MAX);
-        let run = move || queue.iter().try_for_each(|()| store.flush_index_if_due(Epoch(0)));
+        let run = move || {
+            lower_priority();
+            queue.iter().try_for_each(|()| store.flush_index_if_due(Epoch(0)))
+        };
         let thread = std::thread::Builder::new().name(format!("index {node}")).spawn(run)?;
         Ok(Indexer(Some((notices, thread))))
     }

@@ -234,7 +234,7 @@ pub fn identity(genesis_hash: Digest, node: NodeId) -> Vec<u8> {
 /// # Errors
 /// [`StartError`].
 pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, StartError> {
-    let node = from.node;
+    let (node, context) = (from.node, &context.for_seat(from.node.replica));
     let identity = identity(from.genesis_hash, node);
     let store_error = |source| StartError::Store { node, source };
     let first =

@@ -10,10 +10,11 @@ use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env,
     LogLevel, LruCacheOptions, Options, WriteBufferManager,
 };
+use smt_types::ReplicaIndex;
 
 const MIB: usize = 1024 * 1024;
 
-/// The maximum size of one store's write buffer, in bytes.
+/// The maximum size of one store's write buffer at the first seat, in bytes.
 const WRITE_BUFFER_BYTES_MAX: usize = 32 * MIB;
 
 /// The smallest part into which the cache is divided, in bytes. RocksDB limits each part by itself,
@@ -77,6 +78,8 @@ pub struct StoreContext {
     cache: Cache,
     write_buffers: WriteBufferManager,
     write_buffer_bytes: usize,
+    /// By how many sixteenths the limits are raised at which a store flushes.
+    delay: usize,
 }
 
 impl StoreContext {
@@ -97,7 +100,19 @@ impl StoreContext {
             false,
             cache.clone(),
         );
-        Self { cache, write_buffers, write_buffer_bytes }
+        Self { cache, write_buffers, write_buffer_bytes, delay: 0 }
+    }
+
+    /// Returns the context for the store of `seat`, which flushes up to a quarter later. All replicas
+    /// of a shard store the same data, and would otherwise all be busy flushing at the same moment.
+    #[must_use]
+    pub fn for_seat(&self, seat: ReplicaIndex) -> Self {
+        Self { delay: usize::from(seat.0 % 5), ..self.clone() }
+    }
+
+    /// Raises a limit at which a store flushes, as [`StoreContext::for_seat`] has asked.
+    pub(super) fn delayed(&self, limit: usize) -> usize {
+        limit.saturating_add(limit.saturating_mul(self.delay) / 16)
     }
 
     /// Returns the number of bytes of unflushed writes held by all stores.
@@ -108,7 +123,7 @@ impl StoreContext {
 
     /// Returns the size of one store's write buffer, in bytes. The index holds as much in memory.
     pub(super) fn write_buffer_bytes(&self) -> usize {
-        (self.write_buffer_bytes / 4).clamp(64 * 1024, WRITE_BUFFER_BYTES_MAX)
+        self.delayed((self.write_buffer_bytes / 4).clamp(64 * 1024, WRITE_BUFFER_BYTES_MAX))
     }
 
     /// Returns the options of the index's database, and of its request ids.

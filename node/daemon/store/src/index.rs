@@ -118,7 +118,9 @@ impl Store {
         let _changing = lock(&self.index.changing);
         let mut cuts = self.index.cuts();
         let bytes: usize = cuts.iter().map(|cut| cut.rows.bytes()).sum();
-        let is_full = cuts.len() >= CUTS_MAX || bytes >= self.index.context.write_buffer_bytes();
+        let context = &self.index.context;
+        let is_full =
+            cuts.len() >= context.delayed(CUTS_MAX) || bytes >= context.write_buffer_bytes();
         if !is_full && cuts.first().is_none_or(|oldest| oldest.epoch >= needed) {
             return Ok(());
         }
