@@ -50,8 +50,10 @@ pub(crate) struct Accounts {
 impl Accounts {
     /// Returns the accounts of a cut, or else an address that occurs twice.
     pub(crate) fn new(cut: Vec<(Address, Account)>) -> Result<Accounts, Address> {
-        let (records, positions) =
-            (Vec::with_capacity(cut.len()), HashTable::with_capacity(cut.len()));
+        // Without spare room, the first new account after each start would stall the core, which
+        // would have to copy all records.
+        let records = Vec::with_capacity(cut.len().saturating_add(cut.len() / 16));
+        let positions = HashTable::with_capacity(records.capacity());
         let mut accounts = Accounts { records, positions, ..Accounts::default() };
         for (address, account) in cut {
             if accounts.set_cut(address.into(), Some(account)).is_some() {
