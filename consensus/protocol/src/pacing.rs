@@ -1,16 +1,17 @@
 //! Decides when the next batch of payments, or the next entry of the log, may be sent (protocol.md
 //! 5.9). Here "batch" means either, and a "call" is a payment or an operation.
 //!
-//! As in group commit, a batch is sent as soon as a quorum has answered the previous one, and
-//! contains all calls that have arrived meanwhile. So a lone call never waits, and batches grow
-//! with the load.
+//! As in group commit, a batch waits until a quorum has answered the previous one, and contains all
+//! calls that have arrived meanwhile. So a lone call never waits, and batches grow with the load.
+//! A batch of payments also waits while the replicas' queues drain.
 
 use crate::config::Params;
 
 /// The fixed overhead of a batch. Voters spend about as much on it as on this many calls.
 const CALLS_PER_BATCH: u64 = 8;
 
-const ANSWERS_US_MAX: u64 = 70_000;
+/// The longest wait for answers or for queues, in microseconds.
+pub(crate) const WAIT_US_MAX: u64 = 70_000;
 
 /// The minimum time between cuts that `for_room_us` plans for, in microseconds. Even if epochs are
 /// shorter, a view change can delay a cut by just as much as with long epochs.
@@ -25,7 +26,14 @@ const CUT_US_MIN: u64 = 1_000_000;
 pub(crate) fn for_answers_us(params: &Params, open: impl Iterator<Item = u16>) -> u64 {
     let calls =
         open.map(|calls| CALLS_PER_BATCH.saturating_add(calls.into())).fold(0, u64::saturating_add);
-    (params.answer_wait_us.saturating_mul(calls) / CALLS_PER_BATCH).min(ANSWERS_US_MAX)
+    (params.answer_wait_us.saturating_mul(calls) / CALLS_PER_BATCH).min(WAIT_US_MAX)
+}
+
+/// Returns the minimum time between two batches, if the recent ones have spent `queued_us` in the
+/// replicas' queues on average. Without it, the fixed costs of small batches would fill the
+/// processors at any load, and leave no time for cuts.
+pub(crate) fn for_queues_us(queued_us: u64) -> u64 {
+    (queued_us.saturating_mul(5) / 2).min(WAIT_US_MAX)
 }
 
 /// Returns the minimum time between two batches, in microseconds, so that the next cut does not

@@ -5,10 +5,9 @@
 //! (Brakmo and Peterson, "TCP Vegas", 1995). All times are in microseconds, and `target` is
 //! [`Wait::Final`](crate::timeouts::Wait::Final).
 //!
-//! The same times show how long batches wait in the replicas' queues. If they do, the gateway sends
-//! fewer and larger ones. Otherwise the fixed costs of small batches would fill the processors at
-//! any load, and leave no time for cuts.
+//! The same times show how long batches wait in the replicas' queues, which [`pacing`] needs.
 
+use crate::pacing;
 use smt_types::Digest;
 use std::collections::VecDeque;
 
@@ -23,10 +22,6 @@ const TARGETS_MAX: u64 = 4;
 
 /// A shard counts as at its capacity for this many targets after a batch was late.
 const TARGETS_AT_CAPACITY: u64 = 10;
-
-/// The longest pause between two batches. A batch that has queued for longer counts as this long,
-/// so that one stall is soon forgotten.
-const PAUSE_MAX: u64 = 70_000;
 
 #[derive(Clone, Debug)]
 struct Sent {
@@ -86,7 +81,7 @@ impl Flight {
     /// Returns how long after the newest batch the next one may leave. A lone client that awaits
     /// each `final` gets no pause, because nothing would join its batch.
     pub(super) fn pause(&self) -> u64 {
-        if self.is_crowded { (self.queued.saturating_mul(5) / 2).min(PAUSE_MAX) } else { 0 }
+        if self.is_crowded { pacing::for_queues_us(self.queued) } else { 0 }
     }
 
     pub(super) fn begin(&mut self, batch: Digest, count: u64, now: u64) {
@@ -116,7 +111,8 @@ impl Flight {
         for Sent { at, count, flight, .. } in self.sent.drain(..batches) {
             let took = now.saturating_sub(at);
             self.quickest = took.min(self.quickest.saturating_add(self.quickest.div_ceil(256)));
-            let queued = took.saturating_sub(self.quickest).min(PAUSE_MAX);
+            // With this limit, one stall is soon forgotten.
+            let queued = took.saturating_sub(self.quickest).min(pacing::WAIT_US_MAX);
             self.queued = self.queued.saturating_mul(7).saturating_add(queued) / 8;
             let scaled = |n: u64| n.saturating_mul(target).checked_div(took).unwrap_or(u64::MAX);
             if took <= target {
