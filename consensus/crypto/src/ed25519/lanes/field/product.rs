@@ -8,24 +8,29 @@
 //! **With AVX-512,** the multiply-add of IFMA splits a product at bit 52. So its high half counts
 //! twice.
 //!
-//! **With AVX2,** the widest multiplier is that for floats, which are exact here. A float from 2¹⁰³
-//! to 2¹⁰⁴ is a multiple of 2⁵¹, so adding a product to 2¹⁰³ rounds it to its high half. A fused
-//! multiply-add rounds only once, so it then gives the rest exactly. Rust rounds to the nearest
-//! float, so that low half is between −2⁵⁰ and 2⁵⁰. Floats between two powers of two are evenly
-//! spaced, so each half is the difference between the bits of its float and those of a constant.
+//! **With AVX2,** the widest multiplier is that for floats, and two fused multiply-adds give both
+//! halves exactly:
+//!
+//! 1. The first adds the product to 2¹⁰³. Floats of that size are multiples of 2⁵¹, so this rounds
+//!    the product to its high half.
+//! 2. The second subtracts the high half from the product, which leaves the low half. Rust rounds
+//!    to the nearest float, so that is between −2⁵⁰ and 2⁵⁰.
+//!
+//! Each result includes an offset, [`HIGH`] or [`LOW`], which fixes its exponent. Subtracting the
+//! offset's bits from the result's bits therefore turns the half into an integer.
 
 use super::limbs::{BITS, Field, LIMB_MAX, TWICE_P, WIDE_MAX, assert_at_most, reduce, times_19};
 use core::arch::x86_64::{_mm512_madd52hi_epu64, _mm512_madd52lo_epu64};
 use fearless_simd::{f64x8, kernel, prelude::*, u64x8};
 use fearless_simd_macros::simd;
 
-/// From here to 2⁵³, the floats are the integers.
+/// The start of the range from 2⁵² to 2⁵³, in which neighbouring floats differ by exactly 1.
 const INTEGERS: f64 = (1u64 << 52) as f64;
-/// What is added to the high half of a product of floats.
+/// The offset of a product's high half.
 const HIGH: f64 = (1u128 << 103) as f64;
-/// What is added to the low half. It is in the middle of the [`INTEGERS`].
+/// The offset of the low half, which can be negative. So it is in the middle of that range.
 const LOW: f64 = (3u64 << 51) as f64;
-/// So many times 2p keep a sum of negative low halves above 0.
+/// The multiple of 2p that is added to a result, so that negative low halves make no limb negative.
 const LIFT: u64 = 32;
 
 /// Proves at compile time that no sum leaves the range that [`reduce`] accepts.
@@ -35,7 +40,7 @@ const _: () = {
     // A column has at most five halves of each kind, and a limb is one column plus 19 times another.
     let high = (product >> BITS) as u64 + 1;
     assert!(20 * 5 * ((1 << 52) + high) + LIFT * TWICE_P[1] <= WIDE_MAX);
-    // Those two columns have five low halves together, and at most four are in the second.
+    // The lift covers the worst sum: one negative low half, and four more that count 19 times.
     assert!((1 + 19 * 4) << 50 <= LIFT * TWICE_P[0]);
 };
 
