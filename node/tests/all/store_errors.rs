@@ -346,7 +346,12 @@ fn a_table_cut_short_is_corrupt() {
 #[test]
 fn damage_to_a_file_of_large_values_is_corrupt() {
     let home = tempfile::tempdir().unwrap();
-    let large = |n: u8| vec![n; 20_000];
+    // Random bytes, which compression does not shorten.
+    let large = |n: u8| {
+        let mut bytes = vec![0; 20_000];
+        blake3::Hasher::new().update(&[n]).finalize_xof().fill(&mut bytes);
+        bytes
+    };
     for n in 0..3u8 {
         let store = open(home.path()).unwrap();
         let mut set = WriteSet::new();

@@ -108,6 +108,11 @@ fn check(store: &Store, epochs: Range<u64>, ids: Range<u64>) {
         let all = store.select(stored::HISTORY, &range, order, usize::MAX).unwrap();
         assert!(all.iter().map(|(key, _)| key).eq(&history), "{order:?}");
         history.reverse();
+        // The tables' filters must hide no row from a range that begins or ends between two rows.
+        let rows = |range| store.select(stored::HISTORY, &range, order, usize::MAX).unwrap().len();
+        let middle = (PAYEE, Epoch(60), false, 0u64).to_key();
+        assert_eq!(rows(range.clone().before(&middle)) + rows(range.from(&middle)), all.len());
+        assert_eq!(rows(KeyRange::all().from(&[0; 32]).before(&[0xff; 32])), 2 * all.len());
     }
     let keys = Vec::from_iter(stored::REQUESTS.scan(store).keys());
     assert!(keys.is_sorted() && keys.len() == ids.count() * usize::from(PAYERS));

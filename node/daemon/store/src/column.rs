@@ -91,7 +91,7 @@ impl KeyRange {
 
 /// Returns the smallest key above every key that starts with `prefix`. There is none if `prefix` is
 /// empty or consists only of the byte 255.
-fn successor(prefix: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn successor(prefix: &[u8]) -> Option<Vec<u8>> {
     let mut bytes = prefix.to_vec();
     while let Some(last) = bytes.pop() {
         if let Some(next) = last.checked_add(1) {

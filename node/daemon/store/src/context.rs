@@ -8,7 +8,7 @@ use std::thread::JoinHandle;
 
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env,
-    LogLevel, LruCacheOptions, Options, WriteBufferManager,
+    LogLevel, LruCacheOptions, Options, SliceTransform, WriteBufferManager,
 };
 use smt_types::ReplicaIndex;
 
@@ -52,6 +52,10 @@ const LEVEL_BUFFERS: u64 = 8;
 /// The number of tables at which a span of the index is merged before its end. A span of full
 /// tables ends with fewer.
 pub(super) const SPAN_TABLES: i32 = 40;
+
+/// The length of the part of a span's keys that its filters know: the column, and the id of a
+/// payment or the address of an account.
+pub(super) const SUBJECT_BYTES: usize = 33;
 
 static BACKGROUND: Once = Once::new();
 
@@ -103,8 +107,9 @@ impl StoreContext {
         Self { cache, write_buffers, write_buffer_bytes, delay: 0 }
     }
 
-    /// Returns the context for the store of `seat`, which flushes up to a quarter later. All replicas
-    /// of a shard store the same data, and would otherwise all be busy flushing at the same moment.
+    /// Returns the context for the store of `seat`. All replicas of a shard store the same data, so
+    /// with equal limits they would all flush at once, and no quorum would answer quickly. So each
+    /// of five seats flushes a sixteenth later than the one before.
     #[must_use]
     pub fn for_seat(&self, seat: ReplicaIndex) -> Self {
         Self { delay: usize::from(seat.0 % 5), ..self.clone() }
@@ -134,16 +139,18 @@ impl StoreContext {
         options.set_optimize_filters_for_hits(false);
         options.set_max_open_files(4096);
         options.set_compression_per_level(&[]);
-        // A row of an id is almost all random bytes.
-        options.set_compression_type(DBCompressionType::None);
+        options.set_compression_type(DBCompressionType::Lz4);
         options
     }
 
     /// Returns the options of a span of the index, whose tables become one once `tables` overlap.
     pub(super) fn span_options(&self, tables: i32) -> Options {
         const NO_LIMIT: u64 = 1 << 40;
-        let mut options = self.id_options();
-        options.set_compression_type(DBCompressionType::Lz4);
+        let (mut options, mut table) = (self.id_options(), self.table_options());
+        // So reading an account's history skips the tables that have nothing of that account.
+        options.set_prefix_extractor(SliceTransform::create_fixed_prefix(SUBJECT_BYTES));
+        table.set_whole_key_filtering(false);
+        options.set_block_based_table_factory(&table);
         options.set_num_levels(2);
         options.set_level_zero_file_num_compaction_trigger(tables);
         options.set_level_zero_slowdown_writes_trigger(i32::MAX);
@@ -153,9 +160,7 @@ impl StoreContext {
         options
     }
 
-    /// Returns the RocksDB options for one store, with the shared cache and write-buffer budget. If
-    /// `create` is set, the database must not exist yet. Otherwise it must exist.
-    pub(super) fn options(&self, create: bool) -> Options {
+    fn table_options(&self) -> BlockBasedOptions {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);
         table.set_block_size(BLOCK_BYTES);
@@ -171,11 +176,16 @@ impl StoreContext {
         table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
         table.set_partition_filters(true);
         table.set_optimize_filters_for_memory(true);
+        table
+    }
 
+    /// Returns the RocksDB options for one store, with the shared cache and write-buffer budget. If
+    /// `create` is set, the database must not exist yet. Otherwise it must exist.
+    pub(super) fn options(&self, create: bool) -> Options {
         let mut options = Options::default()
             .get_options_from_string(TEXT_OPTIONS)
             .expect("RocksDB knows these options");
-        options.set_block_based_table_factory(&table);
+        options.set_block_based_table_factory(&self.table_options());
         options.set_write_buffer_manager(&self.write_buffers);
         options.create_if_missing(create);
         options.set_error_if_exists(create);
@@ -215,6 +225,7 @@ impl StoreContext {
 
         options.set_enable_blob_files(true);
         options.set_min_blob_size(BLOB_BYTES_MIN);
+        options.set_blob_compression_type(settled);
         // Build no Bloom filters for the last level. They would take nine tenths of all filter
         // space, and lookups of missing keys are rare.
         options.set_optimize_filters_for_hits(true);

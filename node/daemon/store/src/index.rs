@@ -22,7 +22,7 @@ mod tables;
 use crate::commit::WriteSet;
 use crate::{Column, Durability, KeyRange, Order, Store, StoreContext, StoreError, column, files};
 use itertools::Itertools as _;
-use rocksdb::{IteratorMode, ReadOptions};
+use rocksdb::IteratorMode;
 use smt_base::lock;
 use smt_consensus::Write;
 use smt_consensus::index::CutRows;
@@ -305,10 +305,9 @@ impl Store {
     ) -> Result<(), rocksdb::Error> {
         type Source<'a> = Box<dyn Iterator<Item = (Box<[u8]>, Box<[u8]>)> + 'a>;
         let (cuts, failure) = (self.index.cuts(), OnceCell::new());
-        let options = || -> ReadOptions { column::within(lower, upper) };
         let mode = if order == Order::Ascending { IteratorMode::Start } else { IteratorMode::End };
         let until_failure = |row: Result<_, _>| row.map_err(|error| failure.set(error)).ok();
-        let main = self.db.iterator_opt(mode, options());
+        let main = self.db.iterator_opt(mode, column::within(lower, upper));
         let mut sources: Vec<Source<'_>> = vec![Box::new(main.map_while(until_failure))];
         for cut in cuts.iter().rev() {
             let rows = cut.rows.range(lower, upper).map(|(key, value)| (key.into(), value.into()));
@@ -319,8 +318,7 @@ impl Store {
             });
         }
         if let Some(tables) = self.index.tables.get() {
-            for family in tables.families(column) {
-                let rows = tables.db.iterator_cf_opt(&family, options(), mode);
+            for rows in tables.rows(column, (lower, upper), order) {
                 sources.push(Box::new(rows.map_while(until_failure)));
             }
         }

@@ -18,6 +18,8 @@ const DELETED_MIN: u64 = 4 << 20;
 /// takes seconds, during which other compactions wait.
 const COMPACTED_MAX: u64 = 1 << 30;
 
+const BLOB_BYTES: &str = "rocksdb.total-blob-file-size";
+
 /// Keeps the size of a store on disk close to the size of its live records.
 #[derive(Debug, Default)]
 pub struct Reclaimer {
@@ -37,23 +39,24 @@ impl Reclaimer {
     /// [`StoreError::Database`] if an option cannot be set.
     pub fn reclaim(&mut self, store: &Store, deleted: u64) -> Result<(), StoreError> {
         let size = |name| store.property(name).unwrap_or(0);
-        let (tables, values) =
-            (size("rocksdb.total-sst-files-size"), size("rocksdb.total-blob-file-size"));
+        let tables = size("rocksdb.total-sst-files-size");
         // Compact only if enough has been deleted, because a compaction has to rewrite all tables.
         // For example, once a third of the tables' bytes is deleted, it rewrites the other two
         // thirds, which is twice as much as it frees.
-        let all = tables.saturating_add(values);
+        let all = tables.saturating_add(size(BLOB_BYTES));
         self.deleted = self.deleted.saturating_add(deleted);
-        let should_compact =
-            all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables / 3).max(all / 4);
-        // RocksDB counts a value as garbage only after a compaction has processed its deletion, so
-        // add what the coming compaction will find.
-        let found = if should_compact { std::mem::take(&mut self.deleted) } else { 0 };
-        let garbage = size("rocksdb.live-blob-file-garbage-size").saturating_add(found);
+        if all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables / 3).max(all / 4) {
+            self.deleted = 0;
+            store.compact();
+        }
+        // RocksDB counts a value as garbage only after a compaction has processed its deletion. By
+        // then the files without a live value are gone, and nothing has been moved for them.
+        let garbage = size("rocksdb.live-blob-file-garbage-size");
         // Once at least two tenths of the blob bytes are garbage, collect a slightly larger
         // fraction of the files, oldest first. Newer files hold values that will soon be deleted
-        // anyway, so moving them would be wasted work.
-        let garbage = garbage.saturating_mul(10).checked_div(values);
+        // anyway, so moving them would be wasted work. If half of those files is garbage, RocksDB
+        // starts a compaction for them by itself.
+        let garbage = garbage.saturating_mul(10).checked_div(size(BLOB_BYTES));
         let tenths = garbage
             .filter(|tenths| *tenths >= 2)
             .map_or(0, |tenths| tenths.saturating_add(1).min(10));
@@ -70,9 +73,6 @@ impl Reclaimer {
             })?;
             self.tenths = tenths;
         }
-        if should_compact {
-            store.compact();
-        }
         Ok(())
     }
 }
@@ -81,6 +81,41 @@ impl Reclaimer {
 mod tests {
     use super::*;
     use crate::{Column, Durability, StoreContext, WriteSet, files};
+    use rocksdb::WaitForCompactOptions;
+    use std::hash::{BuildHasher as _, RandomState};
+
+    /// Returns a value that compression does not shorten.
+    fn noise(bytes: u64) -> Vec<u8> {
+        let random = RandomState::new();
+        (0..bytes / 8).flat_map(|word| random.hash_one(word).to_le_bytes()).collect()
+    }
+
+    /// Stands for the second that passes between two calls of `reclaim`.
+    fn await_compactions(store: &Store) {
+        store.db.wait_for_compact(&WaitForCompactOptions::default()).unwrap();
+    }
+
+    #[test]
+    fn values_that_are_deleted_in_their_order_are_never_moved() {
+        const EPOCH_BYTES: u64 = 256 << 10;
+        const KEPT: u64 = 64;
+        let dir = tempfile::tempdir().unwrap();
+        let store =
+            Store::open(dir.path(), &StoreContext::new(16 << 20, 8 << 20), b"space").unwrap();
+        let mut reclaimer = Reclaimer::default();
+        for epoch in 0..3 * KEPT {
+            let mut set = WriteSet::new();
+            set.put(Column::Outcome, &epoch.to_be_bytes(), noise(EPOCH_BYTES));
+            let old = epoch
+                .checked_sub(KEPT)
+                .inspect(|old| set.delete(Column::Outcome, &old.to_be_bytes()));
+            store.commit(set, Durability::Buffered).unwrap();
+            reclaimer.reclaim(&store, old.map_or(0, |_| EPOCH_BYTES)).unwrap();
+            await_compactions(&store);
+            assert_eq!(reclaimer.tenths, 0, "in epoch {epoch}");
+        }
+        assert!(store.property(BLOB_BYTES).unwrap() < 2 * KEPT * EPOCH_BYTES);
+    }
 
     #[test]
     fn tables_stop_growing_when_short_rows_are_deleted_as_fast_as_they_come() {
@@ -118,14 +153,15 @@ mod tests {
         for epoch in 0..6 * KEPT {
             let mut set = WriteSet::new();
             if epoch < 5 * KEPT {
-                set.put(Column::Outcome, &epoch.to_be_bytes(), vec![1; EPOCH_BYTES as usize]);
-                set.put(Column::Object, &epoch.to_be_bytes(), [2; 4 << 10]);
+                set.put(Column::Outcome, &epoch.to_be_bytes(), noise(EPOCH_BYTES));
+                set.put(Column::Object, &epoch.to_be_bytes(), noise(4 << 10));
             }
             let old = epoch
                 .checked_sub(KEPT)
                 .inspect(|old| set.delete(Column::Outcome, &old.to_be_bytes()));
             store.commit(set, Durability::Buffered).unwrap();
             reclaimer.reclaim(&store, old.map_or(0, |_| EPOCH_BYTES)).unwrap();
+            await_compactions(&store);
             largest = largest.max(disk());
         }
         assert!(largest < 3 * KEPT * EPOCH_BYTES, "{largest} bytes");

@@ -3,16 +3,17 @@
 //!
 //! Request ids are in the default column family. Their keys begin with their time, so new tables
 //! hardly overlap old ones. The other keys are random, so each *span* of epochs has a family of its
-//! own, which is named after its first epoch. Once a span has ended, its tables are merged for the
+//! own, which is named after its first epoch. Once a span is full, its tables are merged for the
 //! last time. So the cost of a row does not grow with history, and pruning drops whole families.
 
 use super::merge;
-use crate::context::{OPEN_OPTIONS, SPAN_TABLES, StoreContext};
-use crate::{Column, Order};
+use crate::context::{OPEN_OPTIONS, SPAN_TABLES, SUBJECT_BYTES, StoreContext};
+use crate::{Column, Order, column};
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{
-    BoundColumnFamily, ColumnFamilyDescriptor, DBWithThreadMode, DEFAULT_COLUMN_FAMILY_NAME as IDS,
-    Error, IngestExternalFileOptions, MultiThreaded, SstFileWriter,
+    BoundColumnFamily, ColumnFamilyDescriptor, DBIteratorWithThreadMode, DBWithThreadMode,
+    DEFAULT_COLUMN_FAMILY_NAME as IDS, Direction, Error, IngestExternalFileOptions, IteratorMode,
+    MultiThreaded, SstFileWriter,
 };
 use smt_base::lock;
 use smt_consensus::index::CutRows;
@@ -78,6 +79,31 @@ impl Tables {
         }
     }
 
+    /// Returns the rows of `column` with `lower ≤ key < upper` in each of its families.
+    pub(super) fn rows(
+        &self,
+        column: Column,
+        (lower, upper): (&[u8], &[u8]),
+        order: Order,
+    ) -> Vec<DBIteratorWithThreadMode<'_, Db>> {
+        // RocksDB asks the filters about the key at which a scan starts. So it may do that only if
+        // the whole range has one subject, and the scan has to start at a key of that subject.
+        let last_of = |subject: &[u8]| [subject, &[u8::MAX; SUBJECT_BYTES]].concat();
+        let is_whole = |subject: &&[u8]| column::successor(subject).is_some_and(|it| *upper <= *it);
+        let last = lower.get(..SUBJECT_BYTES).filter(is_whole).map(last_of);
+        let mode = match (order, &last) {
+            (Order::Ascending, _) => IteratorMode::From(lower, Direction::Forward),
+            (Order::Descending, Some(last)) => IteratorMode::From(last, Direction::Reverse),
+            (Order::Descending, None) => IteratorMode::End,
+        };
+        let scan = |family| {
+            let mut options = column::within(lower, upper);
+            options.set_total_order_seek(last.is_none());
+            self.db.iterator_cf_opt(family, options, mode)
+        };
+        self.families(column).iter().map(scan).collect()
+    }
+
     fn bytes_of(&self, family: &Arc<BoundColumnFamily<'_>>) -> u64 {
         let bytes = self.db.property_int_value_cf(family, "rocksdb.total-sst-files-size");
         bytes.ok().flatten().unwrap_or(0)
@@ -104,10 +130,14 @@ impl Tables {
         let newest = self.spans().pop().and_then(|since| Some((since, self.span(since)?)));
         if let Some((since, family)) = newest {
             // After a crash, the cuts from `first` on may be those with which the span has begun.
-            if since >= first || (since >= pruned && self.bytes_of(&family) < bytes_max) {
+            let is_full = self.bytes_of(&family) >= bytes_max;
+            if since >= first || (since >= pruned && !is_full) {
                 return Ok(());
             }
-            self.db.set_options_cf(&family, &[("level0_file_num_compaction_trigger", "1")])?;
+            // A span that pruning has reached is the next to go, so merging it would not pay.
+            if is_full {
+                self.db.set_options_cf(&family, &[("level0_file_num_compaction_trigger", "1")])?;
+            }
         }
         self.db.create_cf(first.to_string(), &self.context.span_options(SPAN_TABLES))?;
         lock(&self.spans).push(first);
