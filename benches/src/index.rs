@@ -1,6 +1,6 @@
 //! What the index of payments costs as history grows, and how long a look-up then takes.
 //!
-//! It fills one replica's store with cuts of made-up payments, without a network or signatures.
+//! It fills one replica's store with cuts of made-up payments, without a network or valid signatures.
 
 use std::time::Instant;
 
@@ -57,11 +57,16 @@ fn payment(number: u64) -> Result<Payment> {
     Ok(Payment { request, ..plain })
 }
 
+/// Returns random bytes, because the store would compress zeros.
+fn signature(number: u64) -> Result<Signature> {
+    Ok(Signature([noise(3, number), noise(4, number)].as_flattened().try_into()?))
+}
+
 /// Returns the write that stores the batch `number`, and its digest.
 fn batch(number: u64) -> Result<(Write, Digest)> {
-    let signature = Signature([0; 64]);
     let numbers = (number.saturating_mul(BATCH.into())..).take(BATCH.into());
-    let payments = numbers.map(|it| Ok(SignedPayment { payment: payment(it)?, signature }));
+    let signed = |it| Ok(SignedPayment { payment: payment(it)?, signature: signature(it)? });
+    let payments = numbers.map(signed);
     let payments = Bounded::truncated(payments.collect::<Result<_>>()?);
     let header = BatchHeader {
         network: NetworkId(1),
@@ -74,7 +79,8 @@ fn batch(number: u64) -> Result<(Write, Digest)> {
         lamport: Lamport::default(),
         dense: DenseTime::default(),
     };
-    let (digest, batch) = (header.digest(), Batch { header, signature, payments });
+    let (digest, batch) =
+        (header.digest(), Batch { header, signature: signature(number)?, payments });
     Ok((stored::BATCHES.put(digest, &(batch.into(), None)), digest))
 }
 
@@ -133,9 +139,7 @@ pub fn run(options: &Options) -> Result<()> {
         println!("  up to {end}: {us:.1} µs, {:.0} bytes written", written as f64 / payments);
     }
     let bytes = store.table_bytes().unwrap_or(0) as f64 / count as f64;
-    println!(
-        "Without signatures, a payment takes {bytes:.0} bytes on disk. The median time to find:"
-    );
+    println!("A payment takes {bytes:.0} bytes on disk. The median time to find:");
     time("a payment", count, |payment| {
         let (digest, index, _) = stored::payment(&store, &payment.id()).context("no row")?;
         let (batch, _) = stored::BATCHES.get(&store, digest).context("no batch")?;
