@@ -217,7 +217,7 @@ impl StoreContext {
         options.set_bytes_per_sync(MIB as u64);
         options.set_skip_stats_update_on_db_open(true);
         // New data is mostly hashes, keys and signatures, and is soon rewritten. So compress only
-        // the older data, from level 2 on.
+        // the older tables, from level 2 on, and the blob files, which are seldom rewritten.
         let none = DBCompressionType::None;
         let settled = DBCompressionType::Lz4;
         options
