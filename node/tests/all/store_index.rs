@@ -50,8 +50,13 @@ fn key_of(payment: &Payment) -> RequestKey {
     RequestKey::new(&payment.payer.address(), payment.request).unwrap()
 }
 
-/// Returns what a cut commits, and adds its rows to the index, as the core does.
 fn execute(store: &Store, epoch: u64) -> WriteSet {
+    execute_with(store, epoch, payments(epoch))
+}
+
+/// Returns what a cut commits, and adds its rows to the index, as the core does.
+fn execute_with(store: &Store, epoch: u64, payments: Vec<Payment>) -> WriteSet {
+    let count = u16::try_from(payments.len()).unwrap();
     let sign = |payment| SignedPayment { payment, signature: Signature([0; 64]) };
     let header = BatchHeader {
         network: NetworkId(1),
@@ -60,19 +65,19 @@ fn execute(store: &Store, epoch: u64) -> WriteSet {
         gateway: ReplicaIndex(0),
         number: BatchNumber(epoch),
         root: Digest::ZERO,
-        count: PAYERS.into(),
+        count,
         lamport: Default::default(),
         dense: Default::default(),
     };
     let (digest, epoch) = (header.digest(), Epoch(epoch));
-    let payments = Bounded::truncated(payments(epoch.0).into_iter().map(sign).collect());
+    let payments = Bounded::truncated(payments.into_iter().map(sign).collect());
     let batch = Batch { header, signature: Signature([0; 64]), payments };
     let stored = [stored::BATCHES.put(digest, &(batch.into(), None))];
     store.commit(stored.as_slice().into(), Durability::Buffered).unwrap();
     let manifest = Manifest {
         shard: ShardAddress::ROOT,
         batches: vec![digest],
-        payments: (0..PAYERS.into()).map(|index| (0, index)).collect(),
+        payments: (0..count).map(|index| (0, index)).collect(),
         parcels: Vec::new(),
         paid: Vec::new(),
         fees: None,
@@ -141,6 +146,31 @@ fn memory_tables_and_copies_give_the_same_rows() {
     store.replace_by_copy().unwrap();
     check(&Store::examine(dir.path(), &context()).unwrap().store, 1..131, 1..131);
     check(&open(dir.path()).unwrap(), 1..131, 1..131);
+}
+
+/// A large table has its filter in several parts, and an account's rows can lie across two.
+#[test]
+fn large_tables_hide_no_row_of_any_account() {
+    const PAYEES: u64 = 10_000;
+    let dir = tempfile::tempdir().unwrap();
+    let store = Store::open(dir.path(), &StoreContext::new(64 << 20, 64 << 20), IDENTITY).unwrap();
+    let payee = |number: u64| Address(*blake3::hash(&(number % PAYEES).to_be_bytes()).as_bytes());
+    let plain = payments(1).remove(0);
+    for epoch in 1..=70 {
+        let pay = |number| Payment { seq: Seq(number), payee: payee(number), ..plain.clone() };
+        let payments = (epoch * 1_000..).take(1_000).map(pay).collect();
+        store.commit(execute_with(&store, epoch, payments), Durability::Buffered).unwrap();
+        if epoch % 35 == 0 {
+            store.flush_index_if_due(ALL).unwrap();
+        }
+    }
+    for order in [Order::Ascending, Order::Descending] {
+        let rows = |account: Address| {
+            store.select(stored::HISTORY, &KeyRange::prefix(&account.0), order, usize::MAX).unwrap()
+        };
+        assert_eq!(rows(plain.payer.address()).len(), 70_000);
+        (0..PAYEES).for_each(|number| assert_eq!(rows(payee(number)).len(), 7, "payee {number}"));
+    }
 }
 
 #[test]
